@@ -55,7 +55,7 @@ export const syncRefusal = (name: string): (() => never) => refusal(name, 'there
 /** Returns the function with a callback for an operation. `resultsOf` gives the arguments of the callback after a success. */
 function withCallback(
   operation: Operation,
-  resultsOf = (value: unknown): unknown[] => [null, value]
+  resultsOf = (value: unknown): unknown[] => (value === undefined ? [null] : [null, value])
 ): (...args: unknown[]) => void {
   const call = (...args: unknown[]): void => {
     const callback = args.pop()

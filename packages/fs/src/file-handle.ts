@@ -223,7 +223,7 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     })
   }
 
-  /** Writes data at the current position. It does not truncate the file. */
+  /** Writes data at the current position. It does not truncate the file. After an error, the position is after the stored data. */
   writeFile(data: FileData, options?: WriteDataOptions | BufferEncoding | null): Promise<void> {
     return this.#writeFile('writeFile', data, options)
   }
@@ -239,7 +239,9 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     const source = args.parseFileData(data, encoding)
     return this.#state.run(operation, 'write', checked, call => {
       const write = async (): Promise<void> => {
-        this.#state.position = await writeAll(call, this.#io, source, this.#state.position, encoding)
+        await this.#state.writeAtPosition((position, onStored) =>
+          writeAll(call, this.#io, source, position, encoding, onStored)
+        )
         if (flush === true) await this.#io.sync(call)
       }
       return ArrayBuffer.isView(source)
@@ -318,8 +320,9 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     const key = args.parsePath(name, 'name')
     const bytes = copyBytes(args.parseData(value, 'utf8', 'value'))
     return this.#state.run('setXattr', 'setXattr', checked, async call => {
+      await this.#state.flushWriters(call)
       // An ACL changes the mode, after which an MDS may refuse the flush of earlier writes.
-      if (isAclName(key)) await this.#state.flushWriters(call).then(() => this.#io.sync(call))
+      if (isAclName(key)) await this.#io.sync(call)
       await changeXattr(this.#client, call, this.#io, key, bytes, checked.flag)
     })
   }

@@ -389,7 +389,8 @@ export class FsPromises {
   }
 
   /**
-   * Copies the data and the mode of a file through this client, and keeps its holes. After an error the copy is incomplete.
+   * Copies the data and the mode of a file through this client, and keeps its holes. After an error, a new destination is
+   * removed, and one that existed is incomplete.
    * @param mode `COPYFILE_*` flags
    */
   async copyFile(source: PathLike, destination: PathLike, mode?: number | null, options?: CallOptions): Promise<void> {

@@ -19,40 +19,43 @@ const toMillis = ({ sec, nsec }: Utime): number => sec * 1e3 + nsec / 1e6
 export const toDate = (time: Utime): Date => new Date(Math.round(toMillis(time)))
 export const toNanos = ({ sec, nsec }: Utime): bigint => BigInt(sec) * 1_000_000_000n + BigInt(nsec)
 
+/** Key of the mode of a Dirent, which has no public one. */
+const MODE = Symbol('mode')
+
+/** Returns the type bits of a Stats or a Dirent. Libraries copy these objects, and a copy would lack a private field. */
+function typeOf(file: object): number {
+  const { mode, [MODE]: direntMode } = file as { readonly mode?: number | bigint; readonly [MODE]?: number }
+  return Number(direntMode ?? mode) & S_IFMT
+}
+
 /** The methods of Stats and Dirent that test the type of a file. */
 export abstract class FileType {
-  readonly #type: number
-
-  constructor(mode: number) {
-    this.#type = mode & S_IFMT
-  }
-
   isFile(): boolean {
-    return this.#type === S_IFREG
+    return typeOf(this) === S_IFREG
   }
 
   isDirectory(): boolean {
-    return this.#type === S_IFDIR
+    return typeOf(this) === S_IFDIR
   }
 
   isSymbolicLink(): boolean {
-    return this.#type === S_IFLNK
+    return typeOf(this) === S_IFLNK
   }
 
   isBlockDevice(): boolean {
-    return this.#type === S_IFBLK
+    return typeOf(this) === S_IFBLK
   }
 
   isCharacterDevice(): boolean {
-    return this.#type === S_IFCHR
+    return typeOf(this) === S_IFCHR
   }
 
   isFIFO(): boolean {
-    return this.#type === S_IFIFO
+    return typeOf(this) === S_IFIFO
   }
 
   isSocket(): boolean {
-    return this.#type === S_IFSOCK
+    return typeOf(this) === S_IFSOCK
   }
 }
 
@@ -85,7 +88,7 @@ export abstract class StatsBase<T extends number | bigint> extends FileType {
 
   /** @internal */
   constructor(inode: InodeStat, convert: (value: number | bigint) => T, millis: (time: Utime) => T) {
-    super(inode.mode)
+    super()
     const isDir = isDirectory(inode)
     const size = isDir ? inode.rbytes : inode.size
     this.dev = convert(inode.snapid === NO_SNAP ? 0 : BigInt.asUintN(48, inode.snapid))
@@ -157,7 +160,8 @@ export class Dirent<Name extends string | Buffer = string> extends FileType {
 
   /** @internal use readdir() or opendir() */
   constructor(name: Name, parentPath: string, inode: InodeStat) {
-    super(inode.mode)
+    super()
+    Object.assign(this, { [MODE]: inode.mode })
     this.name = name
     this.parentPath = parentPath
     this.#inode = inode

@@ -7,8 +7,8 @@ import { SpaceLock, temporaryName } from '@cephwire/internal/tasks'
 import { Cap, MdsOp } from '@cephwire/messages/internal/mds'
 import { checkWritable, setAttributes } from './client/attributes.js'
 import { checkListable, mkdir, mkdirRecursive, removeEntry, rename, symlink, unlink } from './client/entries.js'
-import { constants, isDirectory, isFile, isSymlink, PERMISSION_BITS } from './core/constants.js'
-import { hasCode, ignoreCodes, withNodeCode } from './core/errors.js'
+import { constants, isDirectory, isFile, isSymlink, PERMISSION_BITS, S_ISGID, S_ISUID } from './core/constants.js'
+import { CephFsError, hasCode, ignoreCodes, withNodeCode } from './core/errors.js'
 import { CHUNKS_IN_FLIGHT, dataOf } from './file/file-io.js'
 import { openFile } from './file/open.js'
 import { Listing } from './mds/listing.js'
@@ -17,6 +17,7 @@ import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { Client } from './client/client.js'
 import type { Call } from './core/call.js'
 import type { CopyOptions, RmOptions } from './core/options.js'
+import type { FileIo } from './file/file-io.js'
 import type { Entry } from './mds/reply.js'
 import type { Resolved, Target } from './mds/resolver.js'
 
@@ -115,6 +116,45 @@ async function removeOnce(client: Client, call: Call, path: string, options: RmO
   await remove(dir, { name, inode: target.inode }, path)
 }
 
+const CREATING = { reason: 'slow', hint: 'the MDS has not created the file' } as const
+
+/**
+ * Opens the target of a copy, runs `write`, and closes the target. After an error, a target that was created is removed, since a
+ * retry that does not overwrite files would take it for a complete copy.
+ */
+async function withTarget(
+  client: Client,
+  call: Call,
+  { path, flags, mode }: { readonly path: string; readonly flags: number; readonly mode: number },
+  write: (target: FileIo) => Promise<void>
+): Promise<void> {
+  // The open outlasts an abort, because only its reply says whether this call has created the file.
+  const stop = new AbortController()
+  const opening = openFile(client, call.withSignal(stop.signal), path, flags, mode)
+  const removeIfCreated = async (cleanup: Call): Promise<void> => {
+    const target = await cleanup.waitFor(opening.catch(ignoreRefusal), () => CREATING)
+    target?.abandon()
+    if (target === undefined || !(target.isCreated || (flags & O_EXCL) !== 0)) return
+    // The path may be a symbolic link to the new file.
+    const { inode, names } = await client.resolver.resolve(cleanup, path)
+    if (isSameInode(inode, target.inode)) await unlink(client, cleanup, `/${names.join('/')}`)
+  }
+  try {
+    const target = await call.waitFor(opening)
+    await target.use(call, () => write(target))
+  } catch (error) {
+    await call.cleanUp(path, removeIfCreated)
+    stop.abort()
+    throw error
+  }
+}
+
+/** Rethrows an error unless it is an errno. After a timeout or an eviction, a request may have been executed. */
+function ignoreRefusal(error: unknown): undefined {
+  if (!(error instanceof CephFsError) || error.code.startsWith('ERR_')) throw error
+  return undefined
+}
+
 /** Copies the data and the mode of a file. Holes stay holes. */
 export async function copyFile(client: Client, call: Call, from: string, to: string, flags: number): Promise<void> {
   if ((flags & COPYFILE_FICLONE_FORCE) !== 0) throw call.error('ENOTSUP', 'CephFS cannot clone a file')
@@ -124,8 +164,7 @@ export async function copyFile(client: Client, call: Call, from: string, to: str
     const stats = await source.stat(call)
     const mode = stats.mode & PERMISSION_BITS
     const exclusive = (flags & COPYFILE_EXCL) === 0 ? 0 : O_EXCL
-    const target = await openFile(client, call, to, O_WRONLY | O_CREAT | exclusive, mode)
-    await target.use(call, async () => {
+    await withTarget(client, call, { path: to, flags: O_WRONLY | O_CREAT | exclusive, mode }, async target => {
       if (isSameInode(source.inode, target.inode)) return
       if (!target.isCreated) await target.truncate(call, 0, Number(stats.size))
       let size = 0
@@ -143,6 +182,8 @@ export async function copyFile(client: Client, call: Call, from: string, to: str
       if ((target.inode.mode & PERMISSION_BITS) !== mode) await target.setAttributes(call, { mode })
       await forEachConcurrent(extents(), ({ offset, data }) => target.write(call, data, offset), CHUNKS_IN_FLIGHT)
       if (end < size) await target.truncate(call, size)
+      // The writes of a user other than root have removed setuid and setgid.
+      if ((mode & (S_ISUID | S_ISGID)) !== 0) await target.setAttributes(call, { mode })
     })
   })
 }
@@ -150,8 +191,8 @@ export async function copyFile(client: Client, call: Call, from: string, to: str
 /** Copies a file under a temporary name and renames it, so that the old file survives a copy that fails. */
 async function replaceFile(client: Client, call: Call, from: string, to: string, flags: number): Promise<void> {
   const temporary = joinPath(posix.dirname(to), temporaryName())
+  await copyFile(client, call, from, temporary, flags | COPYFILE_EXCL)
   try {
-    await copyFile(client, call, from, temporary, flags | COPYFILE_EXCL)
     await rename(client, call, temporary, to)
   } catch (error) {
     await call.cleanUp(temporary, cleanup => unlink(client, cleanup, temporary))
@@ -286,8 +327,7 @@ export class Copy {
     const client = this.#client
     const { preserveTimestamps, mode = 0 } = this.#options
     const copy = (): Promise<void> => (existing === undefined ? copyFile : replaceFile)(client, call, from, to, mode)
-    // A failed attempt may leave a new file behind, which COPYFILE_EXCL cannot tell from that of another client.
-    await this.#space.write(copy, { mayRetry: existing !== undefined || (mode & COPYFILE_EXCL) === 0 })
+    await this.#space.write(copy)
     if (preserveTimestamps !== true) return
     const [source, target] = await Promise.all([this.#stat(from), client.resolver.resolve(call, to)])
     await setAttributes(client, call, target, { atime: source.inode.atime, mtime: source.inode.mtime })

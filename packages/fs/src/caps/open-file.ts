@@ -59,7 +59,7 @@ const readOnlyError: ErrorFactory = call =>
 /** An open regular file outside of snapshots. */
 export class OpenFile {
   readonly state: FileState
-  /** Mutex that serializes the appends of this client. */
+  /** Mutex that serializes the appends and truncations of this client. */
   readonly appendLock: RwLock = new RwLock()
   /** The check and removal of setuid or file capabilities that is in flight. It never rejects. */
   privilegeRemoval: Promise<void> | undefined
@@ -117,14 +117,14 @@ export class OpenFile {
     return this.#until(call, 'read', () => (this.#may(Cap.FileRd) ? this.#takeRef('reads') : undefined))
   }
 
-  /** Waits for the cap to write up to the offset `end`. */
-  acquireWrite(call: Call, end: number): Promise<CapRef> {
+  /** Waits for the cap to write up to the offset `end`. `onStored` is called if the reference is released after a write. */
+  acquireWrite(call: Call, end: number, onStored?: (end: number) => void): Promise<CapRef> {
     return this.#until(call, 'write', () => {
       this.state.wantedMaxSize = Math.max(this.state.wantedMaxSize, end)
       const isAllowed = this.#may(Cap.FileWr) && this.state.isSnapContextCurrent && end <= this.#cap!.maxSize
       if (!isAllowed || this.#isReadOnlyFor('write')) return undefined
       this.state.announceSnapContext()
-      return this.#takeRef('writes')
+      return this.#takeRef('writes', onStored)
     })
   }
 
@@ -209,13 +209,14 @@ export class OpenFile {
     return { reason: 'cap', hint: `${name} has not granted the cap to ${purpose} the file: ${suspect}${key}` }
   }
 
-  #takeRef(kind: 'reads' | 'writes'): CapRef {
+  #takeRef(kind: 'reads' | 'writes', onStored?: (end: number) => void): CapRef {
     const { session } = this.#cap!
     const { data, size, snapContext, refs } = this.state
     refs[kind]++
     this.#host.countRef(session, this, 1)
     const release = (end?: number): void => {
       refs[kind]--
+      if (end !== undefined) onStored?.(end)
       // A truncation can only have overtaken the write if the cap was lost.
       if (end !== undefined && data.truncateSeq === this.state.data.truncateSeq) this.#markDirty(end)
       this.#host.countRef(session, this, -1)

@@ -51,7 +51,7 @@ const XATTR_PREFIXES = ['user.', 'trusted.', 'security.', 'ceph.']
 /** Names of the xattrs that the MDS maintains, and refuses to change with a bare EINVAL. */
 const STATISTICS_XATTR = /^ceph\.(dir\.(r?(entries|files|subdirs)|rbytes|rctime|rsnaps)|snap\.btime)$/
 /** Maximum size of the value of an xattr, as on Linux. */
-const MAX_XATTR_BYTES = 64 * 1024
+export const MAX_XATTR_BYTES = 64 * 1024
 
 export function checkWritable(call: Call, target: Target): void {
   if (isInSnapshot(target)) throw call.error('EROFS')

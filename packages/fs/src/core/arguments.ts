@@ -56,7 +56,8 @@ export function parseOptions<T extends object>(
   ignoresUnknown = false
 ): Partial<T> {
   let options: unknown = typeof given === 'string' && 'encoding' in kinds ? { encoding: given } : (given ?? {})
-  if (ignoresUnknown && typeof options === 'object') {
+  // `paths.map(fs.promises.stat)` passes an index. Node ignores it, except where a string could name an encoding.
+  if (ignoresUnknown && (typeof options === 'object' || !('encoding' in kinds))) {
     const all = options as Readonly<Record<string, unknown>>
     options = Object.fromEntries(Object.keys(kinds).map(key => [key, all[key] ?? undefined]))
   }

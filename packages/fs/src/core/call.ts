@@ -76,7 +76,16 @@ export class Call implements CallRef {
 
   /** Returns a step of this call whose errors name another system call and other paths. */
   step(syscall: string, path?: string, dest?: string): Call {
-    const step = new Call(this.#calls, { syscall, path, dest }, this)
+    return this.#stepOf({ syscall, path, dest }, this)
+  }
+
+  /** Returns a step of this call that only the given signal aborts. */
+  withSignal(signal: AbortSignal): Call {
+    return this.#stepOf(this, { signal, timeout: this.timeout })
+  }
+
+  #stepOf(ref: CallRef, options: CallOptions): Call {
+    const step = new Call(this.#calls, ref, options)
     step.#changes = this.#changes
     step.#leftovers = this.#leftovers
     step.stalls = this.stalls

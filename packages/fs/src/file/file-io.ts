@@ -43,6 +43,8 @@ export interface Chunk extends Extent {
 /** Runs one step of a stream or an iterator as a call. */
 export type RunStep = <T>(work: (call: Call) => Promise<T>) => Promise<T>
 
+export type OnStored = (end: number) => void
+
 /** Splits a range into aligned chunks. */
 export function* split(start: number, end: number): Generator<Extent, void, undefined> {
   for (let offset = start; offset < end;) {
@@ -258,12 +260,15 @@ export class FileIo implements Target {
     if (isDirectory(this.inode)) throw call.step('read').error('EISDIR')
   }
 
-  /** Writes at `position`, or at the end of a file that was opened for appending. Returns the offset after the data. */
-  async write(call: Call, data: Uint8Array, position: number): Promise<number> {
+  /**
+   * Writes at `position`, or at the end of a file that was opened for appending. Returns the offset after the data.
+   * @param onStored called with the end of each chunk that is stored at a position, also after the call has failed
+   */
+  async write(call: Call, data: Uint8Array, position: number, onStored?: OnStored): Promise<number> {
     if (!this.#access.writes || this.#isClosed) throw badHandle(call.step('write'))
     const file = this.#file!
     if (data.length === 0) return position
-    if (!this.appends) return this.#writeAt(call, file, data, position)
+    if (!this.appends) return this.#writeAt(call, file, data, position, onStored)
     // The appends of this client are serialized. Appends of different clients can overwrite each other.
     return file.appendLock.exclusive(async () => {
       // An append whose caller has given up may still extend the file.
@@ -272,7 +277,12 @@ export class FileIo implements Target {
     }, call.signal)
   }
 
-  async #writeAt(call: Call, file: OpenFile, data: Uint8Array, position: number): Promise<number> {
+  /** Resolves when no write is in flight, including those whose calls have given up. */
+  async drainWrites(call: Call): Promise<void> {
+    await this.#file?.drainWrites(call)
+  }
+
+  async #writeAt(call: Call, file: OpenFile, data: Uint8Array, position: number, onStored?: OnStored): Promise<number> {
     const end = position + data.length
     const { state } = file
     await this.#allowSize(call, state, end)
@@ -283,7 +293,7 @@ export class FileIo implements Target {
     const writeChunk = async ({ offset, length }: Extent): Promise<void> => {
       const chunk = data.subarray(offset - position, offset - position + length)
       for (;;) {
-        const ref = await file.acquireWrite(call, offset + length)
+        const ref = await file.acquireWrite(call, offset + length, onStored)
         // A fault would make this client close the session, and the MDS recovers no size at a close.
         needs.sync ||= !ref.session!.isResumable
         try {
@@ -366,6 +376,11 @@ export class FileIo implements Target {
   /** @param nextSize size that is written next. If that is too large, the file is not truncated; otherwise no quota refuses it */
   async truncate(call: Call, size: number, nextSize: number = size): Promise<void> {
     if (!this.#access.writes) throw call.step('ftruncate').error('EINVAL')
+    // An append that has already read the size would write at the old end, and so bring that size back.
+    await this.#file!.appendLock.exclusive(() => this.#truncate(call, size, nextSize), call.signal)
+  }
+
+  async #truncate(call: Call, size: number, nextSize: number): Promise<void> {
     const file = this.#file!.state
     if (nextSize > 0) await this.#allowSize(nextSize > size ? call.step('write', call.path) : call, file, nextSize)
     await this.#dropPrivileges(call, this.#file!)

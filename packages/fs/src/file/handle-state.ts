@@ -6,7 +6,7 @@ import { WriteStream } from './streams.js'
 import type { ChunkWriter } from '@cephwire/internal/streams'
 import type { Client } from '../client/client.js'
 import type { Call, CallOptions } from '../core/call.js'
-import type { FileIo } from './file-io.js'
+import type { FileIo, OnStored } from './file-io.js'
 import type { Closable, StreamSource } from './streams.js'
 
 /** The state that the methods of one FileHandle share: its position, its calls in flight and its streams. */
@@ -25,6 +25,8 @@ export class HandleState {
   readonly #positionLock = new RwLock()
   /** Number of calls in `sequential()` that depend on an iterable of the caller. */
   #iterations = 0
+  /** Whether chunks of a failed `writeFile()` may still be in flight. They advance the position when they are stored. */
+  #hasFailedWrite = false
   #closed: Promise<void> | undefined
   /** The close that a stream has started, until a call of `close()` has taken over its result. */
   #autoClosed: Promise<void> | undefined
@@ -73,6 +75,16 @@ export class HandleState {
     throw call.error('EBUSY', 'writeFile() is using the position of the handle: give the read a position or a start')
   }
 
+  /** Runs a write of many chunks within `sequential()`. If it fails, the next write continues after the chunks that were stored. */
+  async writeAtPosition(write: (position: number, onStored: OnStored) => Promise<number>): Promise<void> {
+    try {
+      this.position = await write(this.position, end => (this.position = Math.max(this.position, end)))
+    } catch (error) {
+      this.#hasFailedWrite = true
+      throw error
+    }
+  }
+
   /** Returns the position after the earlier calls that use it, and advances it by `length`. */
   #takePosition(length: number): Promise<number> {
     return this.#positionLock.exclusive(() => {
@@ -92,6 +104,8 @@ export class HandleState {
       return this.run(operation, syscall, options, syscall === 'read' ? read : work, continues)
     }
     let writer: ChunkWriter | undefined
+    let autoClose = options.autoClose !== false
+    let isReleased = false
     return {
       path: this.#path,
       // A stream opens a tick later. If close() has destroyed it by then, an error might have no listener.
@@ -111,14 +125,24 @@ export class HandleState {
           other !== writer && (this.#io.appends || other.overlaps(offset, length))
         return Promise.all([...this.#writers].filter(precedes).map(other => other.flush()))
       },
+      closeWithStream: () => {
+        autoClose = true
+        if (isReleased) void this.#closeForStream()
+      },
       release: (_io, hasEnded) => {
+        isReleased = true
         if (writer !== undefined) this.#writers.delete(writer)
-        if (options.autoClose === false || !this.isOpen) return undefined
-        this.#autoClosed = this.#closeHandle()
-        const closed = this.#autoClosed.catch(() => undefined)
+        const closed = autoClose ? this.#closeForStream() : undefined
         return hasEnded === true ? closed : undefined
       }
     }
+  }
+
+  /** Closes the handle at the end of a stream. The next `close()` reports an error. */
+  async #closeForStream(): Promise<void> {
+    if (!this.isOpen) return
+    this.#autoClosed = this.#closeHandle()
+    await this.#autoClosed.catch(() => undefined)
   }
 
   /** Registers a stream, which `close()` then ends. */
@@ -128,8 +152,10 @@ export class HandleState {
     return stream
   }
 
-  /** Writes the data that the write streams have accepted. */
+  /** Writes the data that the write streams have accepted, and waits for the rest of a failed `writeFile()`. */
   async flushWriters(call: Call): Promise<void> {
+    if (this.#hasFailedWrite) await this.#io.drainWrites(call)
+    this.#hasFailedWrite = false
     if (this.#writers.size > 0) await call.waitFor(Promise.all(Array.from(this.#writers, writer => writer.flush())))
   }
 

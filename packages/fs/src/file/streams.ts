@@ -11,7 +11,7 @@ import { CHUNK_BYTES, CHUNKS_IN_FLIGHT, dataOf } from './file-io.js'
 import type { DataExtent } from '@cephwire/rados'
 import type { Call } from '../core/call.js'
 import type { RangeOptions, StreamOptions } from '../core/options.js'
-import type { FileIo, RunStep } from './file-io.js'
+import type { FileIo, OnStored, RunStep } from './file-io.js'
 
 const CHUNKS = { chunkBytes: CHUNK_BYTES, concurrency: CHUNKS_IN_FLIGHT }
 
@@ -38,6 +38,8 @@ export interface StreamSource {
   onWriter?(writer: ChunkWriter): void
   /** Writes the data of the handle's other streams that has to precede a write to a range. */
   flushOthers?(offset: number, length: number): Promise<unknown>
+  /** Makes the end of the stream close the handle, even without `autoClose`. */
+  closeWithStream?(): void
   /** Ends the use of the file, and never rejects. It waits for the cluster only if the stream `hasEnded` normally. */
   release(io: FileIo, hasEnded?: boolean): Promise<void> | undefined
 }
@@ -96,12 +98,13 @@ export async function writeAll(
   io: FileIo,
   data: Uint8Array | Iterable<unknown> | AsyncIterable<unknown>,
   position: number,
-  encoding: BufferEncoding | null | undefined
+  encoding: BufferEncoding | null | undefined,
+  onStored?: OnStored
 ): Promise<number> {
-  if (ArrayBuffer.isView(data)) return data.length === 0 ? position : io.write(call, data, position)
+  if (ArrayBuffer.isView(data)) return data.length === 0 ? position : io.write(call, data, position, onStored)
   let end = position
   const write: WriteChunk = async (chunk, at) => {
-    const after = await io.write(call, chunk, at)
+    const after = await io.write(call, chunk, at, onStored)
     // After a truncation, an append can end before the position. Other chunks complete in any order.
     end = io.appends ? after : Math.max(end, after)
   }
@@ -249,9 +252,10 @@ export class ReadStream extends Readable {
     }, callback)
   }
 
-  /** Destroys the stream. `callback` is called when the stream has closed. */
+  /** Destroys the stream, and closes the file even without `autoClose`. `callback` is called when the stream has closed. */
   close(callback?: StreamCallback): void {
     if (callback !== undefined) finished(this, callback)
+    this.#source.closeWithStream?.()
     this.destroy()
   }
 
@@ -322,8 +326,14 @@ export class WriteStream extends Writable {
     }, callback)
   }
 
-  /** Ends the stream. `callback` is called when all data is durable, or with the error of the stream. */
+  /**
+   * Ends the stream, and closes the file even without `autoClose`. `callback` is called when all data is durable, or with the
+   * error of the stream.
+   */
   close(callback?: StreamCallback): void {
+    this.#source.closeWithStream?.()
+    if (this.writableFinished) this.destroy()
+    else this.once('finish', () => this.destroy())
     if (callback !== undefined) finished(this, callback)
     if (!this.writableEnded) this.end()
   }

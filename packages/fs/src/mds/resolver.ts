@@ -232,13 +232,31 @@ export class Resolver {
     try {
       return { at: given, ...(await this.#getattr(call, given, mask)) }
     } catch (error) {
-      if (!this.mayBeMapped(error, given) || names.at(-2) === '') throw error
-      // The key may not see the directories above the client's root.
-      const dir = await ignoreCodes(this.#find(call, ino, names.slice(0, -1), 0), 'EACCES')
-      const at = dir && entryAt(dir, names.at(-1)!)
-      if (at === undefined || at.path === given.path) throw error
+      if (!this.mayBeMapped(error, given)) throw error
+      const at = { ino, path: (await this.#storedNames(call, ino, names)).join('/') }
+      if (at.path === given.path) throw error
       return { at, ...(await this.#getattr(call, at, mask)) }
     }
+  }
+
+  /**
+   * Returns names below an inode as the charmaps of their directories spell them.
+   * @throws CephFsError with ENOENT at the first missing directory, so that a long path that leads nowhere costs little
+   */
+  async #storedNames(call: Call, ino: bigint, names: readonly string[]): Promise<readonly string[]> {
+    const stored = [...names]
+    /** Replaces one name. Returns false if the key may not see its directory, which is then above the client's root. */
+    const spell = async (i: number): Promise<boolean> => {
+      // An empty name stands for `.snap`, where no charmap applies.
+      if (names[i - 1] === '') return true
+      const dir = await ignoreCodes(this.#getattr(call, { ino, path: stored.slice(0, i).join('/') }, 0), 'EACCES')
+      if (dir !== undefined) stored[i] = storedName(dir.inode, names[i]!)
+      return dir !== undefined
+    }
+    // Usually only the last name is missing.
+    if ((await ignoreCodes(spell(names.length - 1), 'ENOENT')) === true) return stored
+    for (const [i, name] of names.entries()) if (isMappable(name)) await spell(i)
+    return stored
   }
 
   /** Returns the current inode of a target. */

@@ -216,12 +216,14 @@ function readdir(packet: PacketReader, { fs, handles }: Context): Job {
 function mkdir(packet: PacketReader, { fs }: Context): Job {
   const path = packet.path()
   const { mode = 0o777 } = packet.attrs()
-  return changeTree(() => fs.mkdir(path, mode).then(() => OK))
+  // In `.snap`, to which any path may lead, this takes a snapshot of the files.
+  return { claims: [writing(TREE), reading(ALL_FILES)], run: () => fs.mkdir(path, mode).then(() => OK) }
 }
 
 function rmdir(packet: PacketReader, { fs }: Context): Job {
   const path = packet.path()
-  return changeTree(() => fs.rmdir(path))
+  // In `.snap`, this removes files that earlier requests may still be reading.
+  return changeFile(() => fs.rmdir(path))
 }
 
 // Names

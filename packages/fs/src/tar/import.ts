@@ -11,7 +11,7 @@ import { forEachConcurrent, onAbort, raceSignal, setTimer } from '@cephwire/inte
 import { SpaceLock } from '@cephwire/internal/tasks'
 import { clientOf } from '../cephfs.js'
 import * as acl from '../client/acl.js'
-import { checkWritable } from '../client/attributes.js'
+import { checkWritable, MAX_XATTR_BYTES } from '../client/attributes.js'
 import { MAX_TARGET_BYTES, mkdirRecursive } from '../client/entries.js'
 import * as args from '../core/arguments.js'
 import { isDirectory, S_ISGID, S_ISUID } from '../core/constants.js'
@@ -348,7 +348,10 @@ class Import {
       if (isSymlink || (name === acl.DEFAULT_ACL && type !== 'Directory'))
         throw refuse('an ACL that its type cannot have')
       if (name === acl.ACCESS_ACL) mode = (mode & ~0o777) | acl.modeOf(parsed)
-      acls.set(name, acl.encodeAcl(parsed))
+      const encoded = acl.encodeAcl(parsed)
+      // The MDS accepts any size for a new inode, and then cannot list its directory.
+      if (encoded.length > MAX_XATTR_BYTES) throw refuse('an ACL of more than 64 KiB')
+      acls.set(name, encoded)
     }
     const mtime = await this.#timeOf(entry.mtime)
     const atime = entry.atime === undefined ? undefined : await this.#timeOf(entry.atime)

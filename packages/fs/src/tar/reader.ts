@@ -194,6 +194,9 @@ export class TarReader {
     const device = (value: number, bits: number): number => this.#integer(value, 'device number', 2 ** bits - 1)
     const xattrs = new Map<string, Buffer>()
     for (const [keyword, value] of records) {
+      // bsdtar normally stores each xattr under both keywords.
+      const twin = keyword.replace(/^LIBARCHIVE\.xattr\./, XATTR_PREFIX)
+      if (!records.has(twin)) await this.#warn(`the pax keyword ${keyword} is ignored`)
       if (!keyword.startsWith(XATTR_PREFIX)) continue
       xattrs.set(keyword.slice(XATTR_PREFIX.length).replace(/%25|%3D/g, decodeURIComponent), value)
     }

@@ -20,9 +20,7 @@ const callerOf =
   (name, ...args) =>
     new Promise(resolve => {
       const callback = (error: NodeJS.ErrnoException | boolean | null, ...results: unknown[]): void =>
-        resolve(
-          typeof error === 'boolean' ? [error] : error ? [error.code] : results.filter(result => result !== undefined)
-        )
+        resolve(typeof error === 'boolean' ? [error] : error ? [error.code] : results)
       Reflect.apply(fs[name] as () => void, undefined, [...args, callback])
     })
 
@@ -172,6 +170,31 @@ describeWithTestbed(testbed => {
         return [closed, rest, tail, await text(fs.createReadStream('', { fd: handle, start: 0 }))]
       })
       expect(results).to.deep.equal([['EBADF'], 'ata', 'ata', 'Data'])
+    })
+
+    it('close() of a stream without autoClose closes its file, and emits close', async () => {
+      const results = await compare(async (fs, dir, call) => {
+        const output = fs.createWriteStream(`${dir}/f`, { autoClose: false })
+        const [outputFd] = (await once(output, 'open')) as [number]
+        const [fd] = (await call('open', `${dir}/f`, 'r')) as [number]
+        for (const stream of [output, fs.createReadStream('', { fd, autoClose: false })]) {
+          stream.close()
+          await once(stream, 'close')
+        }
+        return [await call('fstat', outputFd), await call('fstat', fd)]
+      })
+      expect(results).to.deep.equal([['EBADF'], ['EBADF']])
+    })
+
+    it('fs.promises.stat() can be passed to map(), and a copy of a Stats or a Dirent knows its type', async () => {
+      const results = await compare(async ({ promises }, dir) => {
+        await promises.writeFile(`${dir}/f`, '')
+        const stats = await Promise.all([dir].map(promises.stat as (path: string) => Promise<nodeFs.Stats>))
+        const copyOf = <T extends object>(value: T): T =>
+          Object.setPrototypeOf({ ...value }, Reflect.getPrototypeOf(value)) as T
+        return [...stats, ...(await promises.readdir(dir, { withFileTypes: true }))].map(each => copyOf(each).isFile())
+      })
+      expect(results).to.deep.equal([false, true])
     })
 
     it('a Dir takes callbacks, and its second close() fails', async () => {

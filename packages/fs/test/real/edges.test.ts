@@ -19,6 +19,18 @@ function blockUntil(path: string): void {
 const touch = (name: string): string => `open(os.path.dirname(sys.argv[1]) + '/${name}', 'w').close()`
 
 describeWithTestbed(testbed => {
+  it('an append that overlaps a truncate() does not bring the old size back', async () => {
+    const { fs, dir } = await testbed.begin()
+    const log = await fs.open(`${dir}/log`, 'a')
+    await log.appendFile('old line\n')
+    await log.sync()
+    // The next append has to ask the MDS for the quotas, after it has read the size.
+    await fs.setQuota(dir, { maxFiles: 9 })
+    await Promise.all([log.appendFile('new\n'), log.truncate(0)])
+    await log.close()
+    expect(await fs.readFile(`${dir}/log`, 'utf8')).to.be.oneOf(['', 'new\n'])
+  })
+
   describe('cp()', () => {
     /** Returns a filter that ends a copy which would never end. */
     const bounded = (): (() => boolean) => {
@@ -32,6 +44,14 @@ describeWithTestbed(testbed => {
       const copy = fs.cp(`${dir}/source`, `${dir}/missing/../source/copy`, { recursive: true, filter: bounded() })
       expect(await rejection(copy)).to.include({ code: 'ERR_FS_CP_EINVAL' })
       expect(await fs.readdir(`${dir}/source`)).to.deep.equal([])
+    })
+
+    it('cp() keeps setuid and setgid for a user other than root', async () => {
+      const { fs, dir } = await testbed.begin({ uid: 1000, gid: 1000 })
+      await fs.writeFile(`${dir}/program`, 'data')
+      await fs.chmod(`${dir}/program`, 0o6755)
+      await fs.cp(`${dir}/program`, `${dir}/copy`)
+      expect((await fs.stat(`${dir}/copy`)).mode & 0o7777).to.equal(0o6755)
     })
 
     it('with dereference, a link to the destination is refused', async () => {

@@ -63,6 +63,15 @@ describeWithTestbed(testbed => {
       expect((await download(client, await client.open('/file', READ), 0, 10 * MiB)).equals(data)).to.equal(true)
     })
 
+    it('an SFTP mkdir in .snap takes a snapshot with the earlier writes and without the later ones', async () => {
+      const { fs, dir } = await testbed.begin()
+      const { client } = await begin(dir)
+      const handle = await client.open('/file', WRITE | CREAT)
+      const write = (text: string): Promise<Reply> => client.call('write', handle, 0n, text)
+      await Promise.all([...Array.from('abcdefgh', write), client.call('mkdir', '/.snap/s', NO_ATTRS), write('z')])
+      expect(await fs.readFile(`${dir}/.snap/s/file`, 'utf8')).to.equal('h')
+    })
+
     it('SFTP read-ahead is dropped at once for a change by the same session, and after a second for any other', async () => {
       const { fs, dir } = await testbed.begin()
       await fs.writeFile(`${dir}/file`, Buffer.alloc(MiB, 'a'))

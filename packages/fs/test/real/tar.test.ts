@@ -173,6 +173,18 @@ describeWithTestbed(testbed => {
         ['leads into .snap', { name: 'a', type: '1', target: '.snap/snapshot/file' }],
         ['must not set', { name: '.', type: '5', pax: { 'SCHILY.xattr.ceph.quota.max_bytes': '1' } }],
         ['an invalid ACL', { name: 'a', pax: { 'SCHILY.acl.access': 'user:1:rwx' } }],
+        [
+          'more than 64 KiB',
+          {
+            name: 'a',
+            pax: {
+              'SCHILY.acl.access': [
+                SHARED_TEXT,
+                ...Array.from({ length: 9000 }, (_, i) => `user:${5000 + i}:r--`)
+              ].join()
+            }
+          }
+        ],
         ['unknown user root', { name: 'a', pax: { 'SCHILY.acl.access': SHARED_TEXT.replace('1000', 'root') } }],
         ['cannot replace a directory', { ...symlink, name: '.' }],
         ['cannot replace a directory', { name: 'dir', type: '5' }, { ...symlink, name: 'dir' }, { name: 'dir/secret' }]

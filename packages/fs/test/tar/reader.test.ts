@@ -45,6 +45,12 @@ describe('TarReader', () => {
     sparseMember('sparse', 9000, '2 512 3 9000 0', 'abc')
   )
 
+  it('an xattr that has only a record of libarchive causes a warning', async () => {
+    const pax = { 'LIBARCHIVE.xattr.user.a': 'Yg' }
+    expect((await rejection(read(archiveOf({ name: 'f', pax })))).message).to.include('LIBARCHIVE.xattr.user.a')
+    expect(await read(archiveOf({ name: 'f', pax: { ...pax, 'SCHILY.xattr.user.a': 'b' } }))).to.have.lengthOf(1)
+  })
+
   it('an archive that arrives byte by byte gives the same entries', async () => {
     const [file, sparse] = await read(sample, 1)
     expect(file).to.deep.include({ path: 'file', mtime: 1_000_000_002n, data: ['0:hello'] })
