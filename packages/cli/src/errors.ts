@@ -46,12 +46,13 @@ const flags: Readonly<Record<string, string>> = {
   root: '--root',
   subvolume: '--subvolume'
 }
-const OPTION = new RegExp(`\\b[Tt]he option (${Object.keys(flags).join('|')})\\b`, 'g')
+const NAME = Object.keys(flags).join('|')
+const OPTION = new RegExp(`\\b[Tt]he (?:option (${NAME})|(${NAME}) option)\\b`, 'g')
 
 /** Returns the message of an error, with API option names replaced by the corresponding CLI flags. */
 export function messageOf(error: unknown): string {
   const message = isError(error) ? withoutErrnoText(error) : String(error)
-  return message.replace(OPTION, (_, name: string) => flags[name]!)
+  return message.replace(OPTION, (_, after: string | undefined, before: string) => flags[after ?? before]!)
 }
 
 /**

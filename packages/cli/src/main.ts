@@ -1,5 +1,6 @@
 import { createReadStream, fstatSync, readFileSync, writeFileSync } from 'node:fs'
 import { Writable } from 'node:stream'
+import { isatty } from 'node:tty'
 import { decodeByteString } from '@cephwire/codec/internal'
 import { run } from './run.js'
 import type { Readable } from 'node:stream'
@@ -30,6 +31,11 @@ process.on('SIGINT', () => ignoresInterrupts || onSignal(128 + 2))
 process.on('SIGTERM', () => onSignal(128 + 15))
 // Ctrl+Break, with which a service manager on Windows stops a program. Other systems never emit it.
 process.on('SIGBREAK', () => onSignal(128 + 21))
+
+// nohup makes a program ignore SIGHUP, but Node undoes that at start-up. nohup also redirects each standard stream that is a
+// terminal, so a process without one ignores the signal again.
+const hasTerminal = [0, 1, 2].some(fd => isatty(fd))
+if (!hasTerminal) process.on('SIGHUP', () => undefined)
 
 // Write errors reach the command through the callback of write(). Without a listener they would also crash the process.
 const withoutErrors = (stream: Writable): Writable => stream.on('error', () => undefined)
@@ -70,7 +76,7 @@ class ProcessIo implements Io {
   #stderr: Writable | undefined
 
   abortOnHangUp(): void {
-    process.on('SIGHUP', () => onSignal(128 + 1))
+    if (hasTerminal) process.on('SIGHUP', () => onSignal(128 + 1))
   }
 
   ignoreInterrupts(): void {
@@ -93,12 +99,11 @@ class ProcessIo implements Io {
 
 /**
  * Returns the command-line arguments. Node replaces bytes that are not valid UTF-8, but names of images and files may
- * contain such bytes, so for `rbd` and `cephfs` on Linux the original arguments are recovered from /proc/self/cmdline.
+ * contain such bytes, so on Linux the original arguments are recovered from /proc/self/cmdline.
  */
 function programArguments(): readonly string[] {
   const args = process.argv.slice(2)
-  const takesBytes = args.includes('rbd') || args.includes('cephfs')
-  if (process.platform !== 'linux' || !takesBytes || !args.some(arg => arg.includes('\uFFFD'))) return args
+  if (process.platform !== 'linux' || !args.some(arg => arg.includes('\uFFFD'))) return args
   try {
     const raw = decodeByteString(readFileSync('/proc/self/cmdline'))
       .split('\0')

@@ -45,8 +45,11 @@ async function dispatch(argv: readonly string[], io: Io): Promise<number> {
     return (await import('./completion/completion.js')).runCompletion(argv.slice(1), io)
   }
   const standalone = await findStandaloneCommand(argv)
-  return standalone === undefined ? runWithCephFlags(argv, io) : runStandaloneCommand(standalone, io)
+  return standalone === undefined ? runWithCephFlags(asText(argv), io) : runStandaloneCommand(standalone, io)
 }
+
+/** Replaces the bytes of arguments that are not UTF-8 with U+FFFD, as Node does. Only `rbd` and `cephfs` can use such bytes. */
+const asText = (argv: readonly string[]): readonly string[] => argv.map(arg => Buffer.from(arg).toString())
 
 /** A command that parses its own command line, such as `rados` or `decode`, with its arguments. */
 interface StandaloneInvocation {
@@ -78,7 +81,7 @@ async function runStandaloneCommand({ name, argv }: StandaloneInvocation, io: Io
     return (await import('./commands/help.js')).printHelp(parseFlags([name]), io)
   }
   const command = await standaloneCommands[name]()
-  return command(argv, io)
+  return command(name === 'rbd' || name === 'cephfs' ? argv : asText(argv), io)
 }
 
 /** Runs a command line that uses the global `ceph` flags: a cluster command, or a built-in command such as `top`. */

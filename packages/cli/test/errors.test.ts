@@ -9,6 +9,7 @@ describe('messageOf()', () => {
   it('messageOf() replaces API option names in an error message with the corresponding CLI flags', () => {
     const error = new Error('Give the option monHost, or secure for the option msMode. The option keyring takes a path')
     expect(messageOf(error)).to.equal('Give --mon-host, or secure for --ms-mode. --keyring takes a path')
+    expect(messageOf(new Error('pass it as the keyfile option'))).to.equal('pass it as --keyfile')
   })
 })
 

@@ -15,13 +15,14 @@ describeWith('a signal', ['POSIX'], () => {
   const file = temporaryDirectory()
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    it(`${signal} interrupts a command that is waiting for stdin, with exit code 4`, async () => {
+    it(`${signal} interrupts a command that is waiting for stdin, with exit code 4, and SIGHUP without a terminal does not`, async () => {
       const args = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
       const child = spawn(process.execPath, [...args, 'decode', 'entity_addr_t', file('addr', addr), '-'])
       let stderr = ''
       child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()))
       // Once the first file has been printed, the command is waiting for stdin.
       await once(child.stdout, 'data')
+      child.kill('SIGHUP')
       child.kill(signal)
       expect(await once(child, 'close')).to.deep.equal([4, null])
       expect(stderr).to.equal('Interrupted\n')

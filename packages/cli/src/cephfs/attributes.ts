@@ -6,6 +6,7 @@ import { encodeByteString } from '@cephwire/codec/internal'
 import { readInput } from '../files.js'
 import { textTable } from '../terminal/text-table.js'
 import { formatBytes } from '../terminal/units.js'
+import { ToolError } from '../tool/error.js'
 import { print } from '../tool/output.js'
 import { parseSize } from '../tool/values.js'
 import { displayName, jsonFormatOf, printResult } from './context.js'
@@ -53,10 +54,22 @@ export async function quota(context: CephfsContext): Promise<void> {
   await printResult(context, { max_bytes: maxBytes, max_files: maxFiles, bytes: usage.bytes, files }, text)
 }
 
-/** Returns a value as text, or as `0s` and base64 like getfattr(1) if it is binary or could be taken for that form. */
+/** Returns a value as text, or as `0s` and base64 like getfattr(1) if it is binary or could be taken for an encoded value. */
 function formatValue(value: Buffer): string {
   const text = value.toString()
-  return isUtf8(value) && !/^0s|\p{Cc}/u.test(text) ? text : `0s${value.toString('base64')}`
+  return isUtf8(value) && !/^0[sSxX]|\p{Cc}/u.test(text) ? text : `0s${value.toString('base64')}`
+}
+
+/**
+ * Returns the bytes of a value on the command line. As in setfattr(1), `0s` begins base64 and `0x` hexadecimal digits.
+ * @throws ToolError
+ */
+function parseValue(text: string): Uint8Array {
+  if (!/^0[sx]./i.test(text)) return encodeByteString(text)
+  if (/^0x(?:[\da-f]{2})+$/i.test(text)) return Buffer.from(text.slice(2), 'hex')
+  const bytes = Buffer.from(text.slice(2), 'base64')
+  if (/^0s/i.test(text) && bytes.toString('base64') === text.slice(2)) return bytes
+  throw new ToolError('expected base64 after 0s, or hexadecimal digits after 0x; pass any other such value on stdin')
 }
 
 /** Runs `cephfs getfattr PATH [NAME]`. */
@@ -79,5 +92,5 @@ export async function getAttributes(context: CephfsContext): Promise<void> {
 export async function setAttribute({ fs, args, flags, io, op }: CephfsContext): Promise<void> {
   const [path = '', name = '', value] = args
   if (flags.remove === true) return fs.removeXattr(path, name, op)
-  await fs.setXattr(path, name, value === undefined ? await readInput('-', io) : encodeByteString(value), op)
+  await fs.setXattr(path, name, value === undefined ? await readInput('-', io) : parseValue(value), op)
 }

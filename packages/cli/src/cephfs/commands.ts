@@ -154,7 +154,8 @@ export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>>
     setfattr: {
       args: 'PATH NAME [VALUE]',
       summary: 'Set or remove an extended attribute',
-      details: 'Without VALUE, the value is read from stdin.',
+      details:
+        'VALUE is text, or 0s and base64, or 0x and hexadecimal digits. Without VALUE, the bytes are read from stdin.',
       flags: ['remove', ...common],
       run: setAttribute
     }

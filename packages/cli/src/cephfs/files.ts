@@ -9,7 +9,7 @@ import { printData } from '../tool/output.js'
 import { baseName, displayName, forEachPath, printResult, refuseSnapshotPath } from './context.js'
 import { ifExists, joinPath, notDirectoryError } from './tree/file-system.js'
 import { remoteFileSystem } from './tree/remote.js'
-import { removeTree } from './tree/walk.js'
+import { ifAccessible, removeTree } from './tree/walk.js'
 import type { CephfsContext } from './context.js'
 
 /** Runs `cephfs cat PATH...`. */
@@ -54,22 +54,23 @@ export async function move(context: CephfsContext): Promise<void> {
     if (moved.has(target)) {
       throw new ToolError(`cannot move ${path}: another file was moved to ${target}`, { exitCode: Errno.EEXIST })
     }
-    if (await isLinkTo(context, path, target)) {
-      throw new ToolError(`cannot move ${path}: it would replace ${target}, which it points to`, {
-        exitCode: Errno.EINVAL
-      })
+    if (await isSameFile(context, path, target)) {
+      throw new ToolError(`cannot move ${path}: it is the same file as ${target}`, { exitCode: Errno.EINVAL })
     }
     await fs.rename(path, target, op)
     moved.add(target)
   })
 }
 
-/** Returns whether a path is a symbolic link that leads to a file. Errors are left to the rename, which reports them. */
-async function isLinkTo({ fs, op }: CephfsContext, path: string, file: string): Promise<boolean> {
-  const orUndefined = <T>(call: Promise<T>): Promise<T | undefined> => call.catch(() => undefined)
-  if ((await orUndefined(fs.lstat(path, op)))?.isSymbolicLink() !== true) return false
-  const [target, replaced] = await Promise.all([fs.stat(path, op), fs.lstat(file, op)].map(orUndefined))
-  return target !== undefined && target.ino === replaced?.ino && target.dev === replaced.dev
+/**
+ * Returns whether `path` is a hard link of `target`, for which a rename does nothing, or a symbolic link to `target`, which a
+ * rename would destroy.
+ */
+async function isSameFile({ fs, op }: CephfsContext, path: string, target: string): Promise<boolean> {
+  const [source, replaced] = await Promise.all([path, target].map(each => ifAccessible(fs.lstat(each, op))))
+  if (source === undefined || replaced === undefined) return false
+  const followed = source.isSymbolicLink() ? await ifAccessible(fs.stat(path, op)) : undefined
+  return [source, followed].some(stats => stats?.ino === replaced.ino && stats.dev === replaced.dev)
 }
 
 export const needsRecursiveError = (path: string): ToolError =>

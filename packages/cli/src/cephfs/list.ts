@@ -9,7 +9,7 @@ import { formattedList } from '../tool/format.js'
 import { printUnlessClosed } from '../tool/output.js'
 import { displayName, forEachPath, jsonFormatOf, printResult } from './context.js'
 import { ifExists, joinPath, typeOf } from './tree/file-system.js'
-import { FILE_CONCURRENCY } from './tree/walk.js'
+import { FILE_CONCURRENCY, ifAccessible } from './tree/walk.js'
 import type { Stats } from '@cephwire/fs'
 import type { Io } from '../io.js'
 import type { CephfsContext } from './context.js'
@@ -47,7 +47,7 @@ async function* batchesOf(
   const given = await describe(context, path)
   // As in ls(1), a link to a directory is followed unless the link's own details are requested.
   const follows = given.target !== undefined && flags.long !== true
-  const stats = follows ? await fs.stat(path, op).catch(() => given.stats) : given.stats
+  const stats = follows ? ((await ifAccessible(fs.stat(path, op))) ?? given.stats) : given.stats
   if (!stats.isDirectory()) return yield [given]
 
   const batch: Listed[] = []

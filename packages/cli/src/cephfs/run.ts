@@ -127,7 +127,7 @@ function checkFlags(name: string, command: Command, flags: CephfsFlags): void {
   if (!formats.includes(flags.format ?? 'plain'))
     throw new UsageError(`cephfs: --format takes ${alternatives(formats)}`)
   // An unset shell variable must not select the whole file system.
-  for (const flag of ['fs', 'root', 'subvolume'] as const) {
+  for (const flag of ['fs', 'root', 'subvolume', 'snapshot'] as const) {
     if (flags[flag] === '') throw new UsageError(cephfsTool.needsValue(`--${flag}`))
   }
   const maxima = { uid: MAX_ID, gid: MAX_ID, maxFiles: Number.MAX_SAFE_INTEGER }

@@ -1,6 +1,7 @@
 import { CephError } from '@cephwire/codec'
 import { complete, parseDescriptions } from '@cephwire/commands/argparse'
 import { withNames } from '@cephwire/commands/internal/argparse'
+import { ConMode } from '@cephwire/messenger'
 import { parseFlags, withCephArgs } from '../argparse/flags.js'
 import { builtinCommandNames, isStandaloneCommand } from '../builtin-commands.js'
 import { commandLine, withClient } from '../client.js'
@@ -118,7 +119,9 @@ async function fetchCompletions(
   const { errno, output } = await endpoint.send(GET_DESCRIPTIONS, undefined, signal)
   if (errno > 0) return { ...nothing, hint: '' }
   const found = complete(parseDescriptions(output), toDaemon ? words.slice(2) : words)
-  const names = await Promise.all(found.kinds.map(kind => namesOf(kind, cluster, signal)))
+  // The only command that lists the entities also returns their keys, which must not cross the network in the clear.
+  const kinds = found.kinds.filter(kind => kind !== 'entity' || client.session?.conMode === ConMode.Secure)
+  const names = await Promise.all(kinds.map(kind => namesOf(kind, cluster, signal)))
   const hint = found.commands.length === 1 ? found.commands[0]!.help : ''
   return { candidates: withNames(found, names.flat(), partial), hint }
 }

@@ -1,3 +1,4 @@
+import { ConMode } from '@cephwire/messenger'
 import { MonCommandError, connect, custom } from '@cephwire/mon-client'
 import { messageOf } from '../errors.js'
 import { fields, list } from '@cephwire/observe/json'
@@ -22,9 +23,9 @@ const queries = {
 
 /**
  * Results of the monitor commands that `cephwire doctor` sends, keyed by a short name. The `entity` property holds the
- * reply to `auth get`, which contains the client's secret key.
+ * reply to `auth get`, which contains the client's secret key. It is requested only over an encrypted session.
  */
-export type QueryResults = Readonly<Record<keyof typeof queries | 'entity', QueryResult>>
+export type QueryResults = Readonly<Record<keyof typeof queries, QueryResult>> & { readonly entity?: QueryResult }
 
 /**
  * Opens a monitor session and concurrently sends the diagnostic commands of `cephwire doctor`, such as `quorum_status`.
@@ -51,7 +52,8 @@ export async function queryCluster(
   try {
     const session = client.session
     const remainingMs = Math.max(1, timeout - (performance.now() - started))
-    const all = Object.entries({ ...queries, entity: { prefix: 'auth get', entity } })
+    const isEncrypted = session?.conMode === ConMode.Secure
+    const all = Object.entries({ ...queries, ...(isEncrypted && { entity: { prefix: 'auth get', entity } }) })
     const results = await Promise.all(
       all.map(async ([name, command]) => [name, await query(client, command, remainingMs)] as const)
     )
@@ -90,6 +92,8 @@ export function checkCaps({ quorumStatus, entity: auth }: QueryResults, entity: 
     })
   }
   if ('failure' in quorumStatus) return skipped('caps', quorumStatus.failure)
+  if (auth === undefined)
+    return ok('caps', `${entity} has read access; its caps are fetched only over an encrypted session`)
   // The reply also contains the key, which must never be printed.
   const caps = 'value' in auth ? Object.entries(fields(fields(list(auth.value)[0])['caps'])) : []
   if (caps.length === 0) return ok('caps', `${entity} has read access, but cannot list its own caps`)

@@ -15,6 +15,8 @@ const DATA_SECTION_BYTES = 4 * 1024 * 1024
 const OMAP_SECTION_ENTRIES = 512
 /** Number of objects that `rados export` reads ahead while it writes the current object. */
 const PREFETCH_OBJECTS = 8
+/** Number of bytes of an object that are read before any is written. OSDs store at most 128 MiB of data in an object. */
+const MAX_HELD_BYTES = 129 * 1024 * 1024
 /** Sentinel generation number for an object without a generation: `ghobject_t::NO_GEN`. */
 const NO_GEN = 2n ** 64n - 1n
 const NO_SHARD = -1
@@ -48,10 +50,30 @@ async function* dump({ pool, io, op }: PoolContext): AsyncGenerator<Parts, void,
   const prefetched: Promise<PrefetchedObject | undefined>[] = []
   for await (const object of pool.list({ allNamespaces: true, signal: io.signal })) {
     prefetched.push(prefetch(pool, object, op))
-    if (prefetched.length > PREFETCH_OBJECTS) yield* dumpObject(await prefetched.shift(), op)
+    if (prefetched.length > PREFETCH_OBJECTS) yield* unlessRemoved(dumpObject(await prefetched.shift(), op))
   }
-  for (const pending of prefetched) yield* dumpObject(await pending, op)
+  for (const pending of prefetched) yield* unlessRemoved(dumpObject(await pending, op))
   yield section(SectionType.PoolEnd)
+}
+
+/**
+ * Yields the sections of an object once all are read, and none if the object is removed meanwhile: a dump cannot take back a
+ * part of an object. An omap may be too large to hold back, and the removal of its object then fails the export.
+ */
+async function* unlessRemoved(sections: AsyncIterable<Parts>): AsyncGenerator<Parts, void, undefined> {
+  const held: Parts[] = []
+  let bytes = 0
+  try {
+    for await (const parts of sections) {
+      held.push(parts)
+      for (const { length } of parts) bytes += length
+      if (bytes > MAX_HELD_BYTES) yield* held.splice(0)
+    }
+  } catch (error) {
+    if (bytes <= MAX_HELD_BYTES && isErrno((error as Error).cause, 'ENOENT')) return
+    throw error
+  }
+  yield* held
 }
 
 interface PrefetchedObject {

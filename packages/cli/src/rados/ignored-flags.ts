@@ -12,11 +12,11 @@ const HARMLESS_FLAGS: readonly Flag[] = [
   ...(['format', 'prettyFormat', 'output', 'showTime'] as const),
   ...(['lockTag', 'lockCookie', 'lockDescription', 'lockDuration', 'lockType'] as const),
   ...(['blockSize', 'objectSize', 'concurrentIos', 'noVerify', 'noHints', 'reuseBench'] as const),
-  ...(['forceFull', 'yesIReallyMeanIt', 'yesIReallyReallyMeanIt'] as const)
+  ...(['all', 'forceFull', 'yesIReallyMeanIt', 'yesIReallyReallyMeanIt'] as const)
 ]
 
 /** Flags that wrappers add to each call to address their objects. */
-const ADDRESSING_FLAGS: readonly Flag[] = ['namespace', 'objectLocator', 'all', 'striper']
+const ADDRESSING_FLAGS: readonly Flag[] = ['namespace', 'objectLocator', 'striper']
 
 /** Subcommands that neither copy nor change any object, so that a wider scope than intended does no harm. */
 const WITHOUT_OBJECT_DATA = /^(lspools|df|ls|lssnap|mksnap|list-inconsistent-\w+)$/

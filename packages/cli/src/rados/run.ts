@@ -31,7 +31,7 @@ export async function runRados({ flags: given, line }: RadosLine, io: Io): Promi
   const { name, command, operands } = findCommand(radosTable, line.args)
   const flags = withoutIgnoredFlags(name, command, given)
   checkFlags(name, command, flags)
-  checkUtf8([...operands, flags.namespace, flags.objectLocator, flags.targetNamespace, flags.targetLocator])
+  checkUtf8([...operands, ...Object.values(flags).map(String)])
   const args = await withArgsFromFiles(operands, command.args, flags)
   checkArguments(name, command, args, flags)
 
@@ -119,8 +119,8 @@ function checkFlags(name: string, command: Command, flags: RadosFlags): void {
  * Rejects arguments that are not valid UTF-8. Node replaces invalid bytes with U+FFFD, so distinct names would collide.
  * @throws UsageError
  */
-function checkUtf8(args: readonly (string | undefined)[]): void {
-  const arg = args.find(arg => arg?.includes('\ufffd'))
+function checkUtf8(args: readonly string[]): void {
+  const arg = args.find(arg => arg.includes('\ufffd'))
   if (arg === undefined) return
   const hint = 'pass binary data with --obj-name-file, --omap-key-file or on stdin'
   throw new UsageError(`rados: ${JSON.stringify(arg)} is not UTF-8: ${hint}`)

@@ -33,8 +33,8 @@ export async function get(context: PoolContext): Promise<void> {
   const source = context.objects.createReadStream(context.args[0]!, {
     start: parseSize('offset', context.flags.offset, 0),
     chunkBytes: blockSize(context),
-    // Like `rados get`, this reads an object that grows, and waits for a pager.
-    allowChanges: true,
+    // Like `rados get`, this reads an object that grows. A striped object could be replaced once its lock is gone.
+    allowChanges: context.flags.striper !== true,
     signal: context.io.signal
   })
   // Errors reach the consumer of the stream. After ^C there is none, and an unhandled error would crash the process.

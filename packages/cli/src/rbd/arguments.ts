@@ -122,17 +122,29 @@ const longOf = (flag: string): string => (flag === '-p' ? '--pool' : flag)
 
 const valueSpellings: readonly string[] = Object.values(rbdTool.valueFlags).flat()
 
-/** Splits a short flag with an attached value into two arguments: `-s10G` becomes `-s` and `10G`. */
+/** Splits joined short flags and an attached value: `-la` becomes `-l -a`, and `-s10G` becomes `-s 10G`. */
+function splitShortFlag(arg: string): readonly string[] {
+  if (/^-[la][laps]/.test(arg)) return [arg.slice(0, 2), ...splitShortFlag(`-${arg.slice(2)}`)]
+  return /^-[ps][^=]/.test(arg) ? [arg.slice(0, 2), arg.slice(2)] : [arg]
+}
+
 function splitShortFlags(argv: readonly string[]): readonly string[] {
   const end = argv.includes('--') ? argv.indexOf('--') : argv.length
   return argv.flatMap((arg, i) => {
-    const isJoined = i < end && /^-[ps][^=]/.test(arg) && !valueSpellings.includes(argv[i - 1] ?? '')
-    return isJoined ? [arg.slice(0, 2), arg.slice(2)] : [arg]
+    const mayBeFlag = i < end && !valueSpellings.includes(argv[i - 1] ?? '')
+    return mayBeFlag ? splitShortFlag(arg) : [arg]
   })
 }
+
+/** Flags whose empty value means that they are not given, as in `--from-snap "$previous"` on a script's first run. */
+const OMITTED_IF_EMPTY: readonly string[] = ['fromSnap', 'imageId', 'dataPool', 'shared'] satisfies ValueFlag[]
 
 /**
  * Parses an `rbd` command line.
  * @throws UsageError, or ConfigError for a configuration option without a value
  */
-export const parseRbdLine = (argv: readonly string[]): Promise<RbdLine> => parseToolLine(rbdTool, splitShortFlags(argv))
+export async function parseRbdLine(argv: readonly string[]): Promise<RbdLine> {
+  const { flags, line } = await parseToolLine(rbdTool, splitShortFlags(argv))
+  const given = Object.entries(flags).filter(([name, value]) => value !== '' || !OMITTED_IF_EMPTY.includes(name))
+  return { flags: Object.fromEntries(given), line }
+}

@@ -32,8 +32,8 @@ export interface Tool<ValueFlags extends Spellings, BooleanFlags extends Spellin
   readonly needsValue: (flag: string) => string
   readonly unknown: (flag: string) => string
   /**
-   * Resolves a flag that is given more than once: returns the value to use, or throws UsageError. By default the last
-   * value wins.
+   * Called for a flag that is given more than once. Throws UsageError to refuse it, or returns the value to use. A boolean
+   * flag stays set whatever this returns. By default the last value wins.
    */
   readonly repeated?: (name: string, flag: string, previous: string, next: string) => string
 }
@@ -84,7 +84,8 @@ export async function parseToolLine<ValueFlags extends Spellings, BooleanFlags e
     const previous = given[name]
     const flag = toolSpellings[name]?.at(-1)
     const isRepeated = previous !== undefined && flag !== undefined && repeated !== undefined
-    given[name] = isRepeated ? repeated(name, flag, String(previous), String(value)) : value
+    const resolved = isRepeated ? repeated(name, flag, String(previous), String(value)) : value
+    given[name] = value === true ? true : resolved
   }
   // The subcommand, its arguments and Ceph options such as `-c FILE`. commandLine() separates them below.
   const others: string[] = []

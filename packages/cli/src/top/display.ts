@@ -86,7 +86,7 @@ const NO_HEALTH_HINT = 'No health report yet: monitors send none to a client wit
 /**
  * Starts the output mode that `cephwire top` uses when stdout is not a terminal: one status line per cluster change.
  */
-export function openLineDisplay({ io, cluster, quit, fail }: DisplayInit): Display {
+export function openLineDisplay({ io, cluster, fail }: DisplayInit): Display {
   let before: string | undefined
   const pace = new Throttle(LINE_INTERVAL_MS, () => {
     const now = cluster.sources().model
@@ -97,7 +97,7 @@ export function openLineDisplay({ io, cluster, quit, fail }: DisplayInit): Displ
     writeData(io.stdout, `${time} ${text}\n`).catch(fail)
   })
   const hintTimer = setTimeout(() => {
-    if (cluster.sources().model.health === undefined) printStderr(io, NO_HEALTH_HINT).catch(quit)
+    if (cluster.sources().model.health === undefined) printStderr(io, NO_HEALTH_HINT).catch(fail)
   }, NO_HEALTH_TIMEOUT_MS)
   return {
     changed: () => pace.request(),

@@ -14,7 +14,9 @@ import type { Io } from '../io.js'
  */
 export async function watchLog(line: CommandLine, io: Io): Promise<number> {
   const { watch = { level: 'info', channel: 'cluster' }, format } = line.flags
-  if (line.args.length > 0) throw new UsageError(`-w: unexpected argument: ${line.args.join(' ')}`)
+  // `-s` has become the argument `status`, which is printed anyway.
+  const args = line.args.slice(line.flags.status ? 1 : 0)
+  if (args.length > 0) throw new UsageError(`-w: unexpected argument: ${args.join(' ')}`)
   const json = isJson(format)
   return withClient(line, io, async client => {
     // Subscribe first, so that a script that waits for the status and then logs a line does not miss that line.

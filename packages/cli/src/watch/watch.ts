@@ -22,7 +22,12 @@ export async function watchCommand(line: CommandLine, io: Io): Promise<number> {
     const enough = new AbortController()
     const end = (): void => enough.abort()
     const signal = AbortSignal.any([io.signal, enough.signal])
-    const reported = reportSession(client, io.stderr, Date.now).catch(end)
+    let failure: Error | undefined
+    // This rejects if the client fails for good, as when the monitors refuse its key.
+    const reported = reportSession(client, io.stderr, Date.now).catch((error: unknown) => {
+      if (!signal.aborted) failure = error as Error
+      end()
+    })
     let left = count
     try {
       await kind.watch({
@@ -42,6 +47,7 @@ export async function watchCommand(line: CommandLine, io: Io): Promise<number> {
       await client.destroy()
       await reported
     }
+    if (failure !== undefined) throw failure
     return ExitCode.Ok
   })
 }

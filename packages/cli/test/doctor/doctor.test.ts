@@ -256,6 +256,17 @@ describe('cephwire doctor', function () {
     }
   })
 
+  it('doctor and Tab completion send the commands that return keys only over an encrypted session', async () => {
+    for (const mode of ['secure', 'crc']) {
+      const args = withoutConf('-m', cluster.monHost, '--ms-mode', mode)
+      const { summary } = (await diagnose(args)).checks.find(({ check }) => check === 'caps')!
+      expect(summary).to.include(mode === 'secure' ? "mon 'allow *'" : 'only over an encrypted session')
+      const io = fakeIo()
+      await run(['--completion', ...args, 'auth', 'get', ''], io)
+      expect(io.stdout.text().includes('client.admin')).to.equal(mode === 'secure')
+    }
+  })
+
   it('`cephwire doctor` reports mon caps that lack read access', async () => {
     const { keyText } = cluster.addEntity('client.writer', { caps: { mon: 'allow w' } })
     const mine = file('writer', `[client.writer]\n\tkey = ${keyText}\n`)

@@ -55,7 +55,8 @@ describe('cephwire rados', () => {
     expect(await printed('lock info guarded guard')).not.to.include(holder)
     expect(await printed('lspools -N other --format json')).to.equal(await printed('lspools'))
     expect(await printed('stat guarded --offset 1 --run-name x')).to.equal(await printed('stat guarded'))
-    await printed('rm guarded -t 4')
+    expect((await rados('-N rbd setxattr guarded name \udcff')).stderr.text()).to.include('is not UTF-8')
+    await printed('rm guarded -t 4 --all')
   })
 
   it('`cephwire rados` makes no changes if given an unsupported flag or a non-UTF-8 argument', async () => {

@@ -168,4 +168,23 @@ describe('cephwire rados export and import', () => {
         .and.match(expected)
     })
   }
+
+  it('`rados export` skips a large object that is removed after its first part was read', async () => {
+    cluster.state.osdmap.addPool('shrinking', { pgNum: 1 })
+    const client = await connect({ conf })
+    try {
+      const pool = await client.openPool('shrinking')
+      for (const oid of ['first', 'second']) await pool.writeFull(oid, Buffer.alloc(2 ** 22))
+      const [kept = '', removed = ''] = (await rados('shrinking', 'ls')).text.split('\n')
+      const io = fakeIo()
+      const write: typeof io.stdout.write = (bytes, written) =>
+        io.stdout.write(bytes, () =>
+          bytes.length > 2 ** 22 ? void pool.remove(removed).then(() => written(), written) : written()
+        )
+      expect(await run(['rados', '-c', conf, '-p', 'shrinking', 'export'], { ...io, stdout: { write } })).to.equal(0)
+      expect([kept, removed].map(oid => io.stdout.bytes().includes(oid))).to.deep.equal([true, false])
+    } finally {
+      await client.close()
+    }
+  })
 })

@@ -99,7 +99,9 @@ describe('cephwire rbd: arguments, errors and administration', () => {
     await rados.deletePool('data').finally(() => rados.close())
     expect(await script('ls -l orphans')).to.match(/\na +1 MiB/)
     expect(await script('info orphans/a')).to.match(/data_pool: <missing data pool \d+>/)
-    expect((await rbd('du -p orphans')).stderr).to.match(/has been deleted.*\nrbd: error opening a: \(19\)/)
+    const usage = await rbd('du -p orphans')
+    expect(usage.code, 'a listing that lacks an image fails').to.equal(19)
+    expect(usage.stderr).to.match(/has been deleted.*\nrbd: error opening a: \(19\)/)
     const { code, stderr } = await rbd('export orphans/a -')
     expect([code, stderr.includes('has been deleted')]).to.deep.equal([19, true])
     expect(await script('rm orphans/a', 'ls orphans')).to.equal('')
@@ -126,5 +128,11 @@ describe('cephwire rbd: arguments, errors and administration', () => {
     io.stdin.end('\n')
     expect(await watching).to.equal(0)
     expect(io.stdout.text()).to.match(/\nwatched received notification: notify_id=\d+, .*, notify_op=HeaderUpdate\n$/)
+  })
+
+  it('`rbd du` refuses a range of snapshots that goes backwards, and `rbd trash ls` takes joined flags', async () => {
+    await script('create vms/range -s 1', 'snap create vms/range@a', 'snap create vms/range@b', 'trash ls -lapvms')
+    expect(await rbd('du vms/range@a --from-snap b')).to.include({ code: 22, stdout: '' })
+    await script('du vms/range@a --from-snap a')
   })
 })

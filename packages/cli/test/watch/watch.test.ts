@@ -65,6 +65,43 @@ describe('cephwire watch', () => {
     expect(second!.checks).to.have.all.keys('X')
   })
 
+  it('`cephwire watch` fails with the reason once the monitors refuse its key', async () => {
+    const own = await createTestCluster({ monitors: 1 })
+    try {
+      const { keyText } = own.addEntity('client.watcher', { caps: { mon: 'allow r' } })
+      const conf = ['-c', await own.writeConf(path('own'))]
+      const revoke = async (): Promise<void> => {
+        await run([...conf, 'auth', 'rm', 'client.watcher'], fakeIo())
+        own.expireTickets()
+        await own.monitor('a').stop()
+        await own.monitor('a').start()
+      }
+      const io = fakeIo()
+      const args = [...conf, '--id', 'watcher', '--keyfile', path('key', keyText), 'watch', 'health']
+      expect(
+        await run(
+          args,
+          tap(io, () => void revoke())
+        )
+      ).to.equal(13)
+      expect(io.stderr.text()).to.include('EACCES')
+    } finally {
+      await own.destroy()
+    }
+  }).timeout(20_000)
+
+  it('`cephwire -s -w` prints the status and follows the log, as -w does', async () => {
+    const stop = new AbortController()
+    const io = fakeIo({ signal: stop.signal })
+    expect(
+      await run(
+        [...base, '-s', '-w'],
+        tap(io, () => stop.abort())
+      )
+    ).to.equal(0)
+    expect(io.stdout.text()).to.include('HEALTH_OK')
+  })
+
   for (const map of ['osdmap', 'mgrmap', 'fsmap', 'servicemap'] as const) {
     it(`\`cephwire watch ${map}\` prints each new epoch`, async () => {
       const io = await watched([map, '-f', 'json', '--count', '2'], [() => cluster.bump(map)])

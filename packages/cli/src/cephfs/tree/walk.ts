@@ -50,6 +50,16 @@ export function concernsOneFile(error: unknown): boolean {
   return error instanceof ToolError || (/^E[A-Z\d]+$/.test(name) && !FATAL_CODES.includes(name))
 }
 
+/** Awaits a call, and resolves to undefined if its error concerns only one file. */
+export async function ifAccessible<T>(call: Promise<T>): Promise<T | undefined> {
+  try {
+    return await call
+  } catch (error) {
+    if (concernsOneFile(error)) return undefined
+    throw error
+  }
+}
+
 /** Receives the error of one file. `what` is a phrase such as `cannot copy /a`. */
 export type FailureHandler = (what: string, error: unknown) => Promise<void> | void
 

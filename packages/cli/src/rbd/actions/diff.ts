@@ -7,7 +7,7 @@ export async function diff(context: RbdContext): Promise<void> {
   const { flags, op } = context
   const image = await openImage(context)
   // Unlike rbd, this does not trust the clean state of the object maps, which is wrong after a rollback.
-  const options = { ...op, from: flags.fromSnap || undefined, wholeObject: flags.wholeObject }
+  const options = { ...op, from: flags.fromSnap, wholeObject: flags.wholeObject }
   const listed = (async () => {
     const found: { readonly offset: number; readonly length: number; readonly exists: string }[] = []
     for await (const { offset, length, exists } of image.diff(options)) {

@@ -1,12 +1,16 @@
+import { Errno } from '@cephwire/codec'
 import { forEachConcurrent } from '@cephwire/internal'
 import { printStderr } from '../../io.js'
 import { formatBytes } from '../../terminal/units.js'
+import { ToolError } from '../../tool/error.js'
 import { printResult, withSummaryLine, notFoundError, openHead, openPool, withRbdErrorPrefix } from '../context.js'
 import { forEachImage } from './list.js'
 import { invalidArgumentError } from '../target.js'
 import { textTable } from '../../terminal/text-table.js'
+import type { Pool } from '@cephwire/rados'
 import type { Image, ListedImage, Snapshot } from '@cephwire/rbd'
 import type { RbdContext } from '../context.js'
+import type { Visited } from './list.js'
 
 /** Number of diffs in flight. Each holds up to two object maps in memory. */
 const DIFF_CONCURRENCY = 32
@@ -25,26 +29,35 @@ interface Usage {
  * since the preceding snapshot.
  */
 export async function diskUsage(context: RbdContext): Promise<void> {
-  const { rbd, target, flags, op } = context
+  const { target, flags } = context
   if (flags.fromSnap !== undefined && target.image === undefined)
     throw invalidArgumentError('image name was not specified')
   const pool = await openPool(context)
-  const rows = await withSummaryLine(
-    'rbd: du failed',
-    (async () => {
-      const images: ListedImage[] = []
-      for await (const image of rbd.list(pool, op)) {
-        if (target.image === undefined || image.name === target.image) images.push(image)
-      }
-      if (target.image !== undefined && images.length === 0) {
-        throw notFoundError(`specified image ${target.image} is not found.`)
-      }
-      if (target.image !== undefined) return usageOfAll(context, [await openHead(context)])
-      // An empty read fails for an image that cannot be read, which is then reported and left out.
-      const ifReadable = (image: Image): Promise<Image> => image.read({ ...op, length: 0 }).then(() => image)
-      return usageOfAll(context, await forEachImage(context, pool, images, ifReadable))
-    })()
-  )
+  const report = async (): Promise<void> => {
+    const { results: images, failure } = await openSelected(context, pool)
+    await printUsage(context, await usageOfAll(context, images))
+    if (failure !== undefined) throw failure
+  }
+  await withSummaryLine('rbd: du failed', report())
+}
+
+/** Opens the image that the command line names, or else all images of the pool. */
+async function openSelected(context: RbdContext, pool: Pool): Promise<Visited<Image>> {
+  const { rbd, target, op } = context
+  const images: ListedImage[] = []
+  for await (const image of rbd.list(pool, op)) {
+    if (target.image === undefined || image.name === target.image) images.push(image)
+  }
+  if (target.image === undefined) {
+    // An empty read fails for an image that cannot be read, which is then reported and left out.
+    return forEachImage(context, pool, images, image => image.read({ ...op, length: 0 }).then(() => image))
+  }
+  if (images.length === 0) throw notFoundError(`specified image ${target.image} is not found.`)
+  return { results: [await openHead(context)] }
+}
+
+async function printUsage(context: RbdContext, rows: readonly Usage[]): Promise<void> {
+  const { target } = context
   const used = rows.reduce((sum, row) => sum + row.used_size, 0)
   // Snapshots do not add to the provisioned size of an image.
   const whole = target.snap === undefined ? rows.filter(({ snapshot }) => snapshot === undefined) : rows
@@ -94,13 +107,17 @@ function versionsOf({ target, flags }: RbdContext, image: Image): readonly Versi
   }
   const first = flags.fromSnap === undefined ? 0 : indexOf(flags.fromSnap) + 1
   const end = target.snap === undefined ? undefined : indexOf(target.snap) + 1
+  if (end !== undefined && first > end) {
+    const message = `cephwire: --from-snap ${flags.fromSnap!} is newer than snapshot ${target.snap!}`
+    throw new ToolError(message, { exitCode: Errno.EINVAL })
+  }
   return [...snapshots, undefined].map((snap, i) => ({ image, snap, previous: snapshots[i - 1] })).slice(first, end)
 }
 
 async function usageOf({ flags, op }: RbdContext, { image, snap, previous }: Version): Promise<Usage> {
   const view = snap === undefined ? image : image.at(snap.id)
   const wholeObject = flags.exact !== true
-  const options = { from: previous?.name, wholeObject, fastDiff: wholeObject, includeParent: false }
+  const options = { from: previous?.id, wholeObject, fastDiff: wholeObject, includeParent: false }
   const counted = (async () => {
     let used = 0
     for await (const { length, exists } of view.diff({ ...op, ...options })) if (exists) used += length

@@ -1,4 +1,5 @@
 import { forEachConcurrent } from '@cephwire/internal'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { printStderr } from '../../io.js'
 import { textTable } from '../../terminal/text-table.js'
 import { formatBytes } from '../../terminal/units.js'
@@ -46,7 +47,8 @@ interface Row {
 }
 
 async function listLong(context: RbdContext, pool: Pool, images: readonly ListedImage[]): Promise<void> {
-  const rows = (await forEachImage(context, pool, images, image => rowsOf(image, context.op))).flat()
+  const { results, failure } = await forEachImage(context, pool, images, image => rowsOf(image, context.op))
+  const rows = results.flat()
   const json = rows.map(({ name, snap, id, size, parent, lock }) => ({
     image: name,
     id,
@@ -72,6 +74,7 @@ async function listLong(context: RbdContext, pool: Pool, images: readonly Listed
     () => json,
     () => textTable(columns, lines)
   )
+  if (failure !== undefined) throw failure
 }
 
 async function rowsOf(image: Image, op: RbdContext['op']): Promise<readonly Row[]> {
@@ -107,38 +110,59 @@ const textOf = (parent: ParentName | undefined): string =>
 export const specOf = (image: { readonly pool: string; readonly namespace: string; readonly name: string }): string =>
   [image.pool, image.namespace, image.name].filter(part => part !== '').join('/')
 
+/** Outcome of {@link forEachImage}. */
+export interface Visited<T> {
+  readonly results: readonly T[]
+  /** Error to throw once the results are printed, if they lack an image. */
+  readonly failure?: ToolError
+}
+
 /**
  * Opens images concurrently, calls `visit` on each, and returns the results in order. An image that was removed in the
- * meantime is skipped. An image that cannot be opened is skipped with an error on stderr.
+ * meantime is skipped. An image that cannot be opened is reported on stderr, and the others are still visited.
  */
 export async function forEachImage<T>(
   context: RbdContext,
   pool: Pool,
   images: readonly ListedImage[],
   visit: (image: Image) => Promise<T>
-): Promise<readonly T[]> {
-  const results: (T | undefined)[] = images.map(() => undefined)
+): Promise<Visited<T>> {
+  const visited: (T | undefined)[] = images.map(() => undefined)
+  const errors: ToolError[] = []
   const visitListed = async ([i, listed]: [number, ListedImage]): Promise<void> => {
-    results[i] = await withListed(context, pool, listed, visit)
+    try {
+      const visiting = visitUnlessRemoved(context, pool, listed, visit)
+      visited[i] = await withRbdErrorPrefix(`rbd: error opening ${listed.name}`, visiting)
+    } catch (error) {
+      if (!(error instanceof ToolError)) throw error
+      errors.push(error)
+      await printStderr(context.io, error.message)
+    }
   }
   await forEachConcurrent(images.entries(), visitListed, IMAGE_CONCURRENCY)
-  return results.filter(result => result !== undefined)
+  const results = visited.filter(result => result !== undefined)
+  const [cause] = errors
+  if (cause === undefined) return { results }
+  const message = `cephwire: the output lacks ${errors.length} of ${images.length} images`
+  return { results, failure: new ToolError(message, { cause, exitCode: cause.exitCode }) }
 }
 
-async function withListed<T>(
-  { rbd, io, op }: RbdContext,
+async function visitUnlessRemoved<T>(
+  { rbd, op }: RbdContext,
   pool: Pool,
   { id, name }: ListedImage,
   visit: (image: Image) => Promise<T>
 ): Promise<T | undefined> {
+  const attempt = async (): Promise<T | undefined> => {
+    const image = await ignoreErrno('ENOENT', rbd.open(id === '' ? { pool, name } : { pool, id }, op))
+    return image && visit(image)
+  }
   try {
-    // Inspecting a clone opens its parent, which may also fail.
-    const visiting = rbd.open(id === '' ? { pool, name } : { pool, id }, op).then(visit)
-    return await withRbdErrorPrefix(`rbd: error opening ${name}`, visiting)
+    return await attempt()
   } catch (error) {
-    if (!(error instanceof ToolError)) throw error
-    if (!isMissing(error.cause)) await printStderr(io, error.message)
-    return undefined
+    if (!isMissing(error)) throw error
+    // The image or a snapshot was removed during the visit, or a clone has lost its parent. Only the last fails again.
+    return attempt()
   }
 }
 
@@ -159,7 +183,7 @@ export async function listTrash(context: RbdContext): Promise<void> {
     )
   }
   const byId = new Map(images.map(image => [image.id, image]))
-  const rows = await forEachImage(context, pool, images, async image => {
+  const { results: rows, failure } = await forEachImage(context, pool, images, async image => {
     const { id, name, source, deletionTime: deleted, defermentEndTime: until } = byId.get(image.id)!
     const status = `${until > new Date() ? 'protected until' : 'expired at'} ${formatTime(until)}`
     const texts = { id, name, source: sourceText(source), deleted_at: formatTime(deleted), status }
@@ -175,6 +199,7 @@ export async function listTrash(context: RbdContext): Promise<void> {
         rows.map(({ parent, ...texts }) => [...Object.values(texts), textOf(parent)])
       )
   )
+  if (failure !== undefined) throw failure
 }
 
 const sourceText = (source: TrashedImage['source']): string => source.replace('-', '_').toUpperCase()

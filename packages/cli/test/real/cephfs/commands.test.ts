@@ -211,6 +211,11 @@ fs.shutdown()`)
       await cephfs('setfattr /limited user.binary', 0, fakeIo({ stdin: Uint8Array.of(0, 255) }))
       expect(await cephfs('getfattr /limited')).to.equal('user.binary=0sAP8=\nuser.text=hello\n')
       expect(await cephfs('getfattr /limited user.text')).to.equal('hello')
+      for (const value of ['0sAP8=', '0x00ff']) {
+        await cephfs(`setfattr /limited user.text ${value}`)
+        expect(await cephfs('getfattr /limited')).to.include('user.text=0sAP8=\n')
+      }
+      expect(await cephfs('setfattr /limited user.text 0xyz', 1)).to.include('hexadecimal')
       await cephfs('setfattr -x /limited user.text')
       await cephfs('getfattr /limited user.text', 61)
       expect(await json('quota /limited --max-bytes 1M')).to.include({ max_bytes: MIB, max_files: 0, files: 1 })
@@ -304,7 +309,10 @@ fs.shutdown()`)
     it('mv does not replace a file with a link to it, and rm does not take it for a directory', async () => {
       writeTree(local('linked'), { file: 'data', link: '-> file' })
       await cephfs(`put -r ${local('linked')} /linked`)
-      expect(await cephfs('mv /linked/link /linked/file', 22)).to.include('points to')
+      expect(await cephfs('mv /linked/link /linked/file', 22)).to.include('the same file')
+      fs.linkSync(local('linked/file'), local('linked/hard'))
+      await cephfs(`sync put -a ${local('linked')} /linked`)
+      expect(await cephfs('mv /linked/hard /linked/file', 22)).to.include('the same file')
       expect(await cephfs('rm -r /linked/file/', 20)).to.include('not a directory')
       expect(await cephfs('cat /linked/file')).to.equal('data')
     })
@@ -408,11 +416,15 @@ fs.shutdown()`)
         await cephfs('mkdir -p /interrupted')
         await write('/interrupted/a', 'old')
         const node = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
-        const child = spawn(process.execPath, [...node, ...connection, 'cephfs', 'put', '-', '/interrupted/a'])
+        // A process without a terminal ignores SIGHUP.
+        const terminal = fs.openSync('/dev/ptmx', fs.constants.O_RDWR | fs.constants.O_NOCTTY)
+        const args = [...node, ...connection, 'cephfs', 'put', '-', '/interrupted/a']
+        const child = spawn(process.execPath, args, { stdio: ['pipe', terminal, 'pipe'] })
+        fs.closeSync(terminal)
         try {
           const closed = once(child, 'close')
           // The pipe takes this much only after the command has created its file and begun to read.
-          await new Promise(resolve => child.stdin.write(Buffer.alloc(5 * MIB, 1), resolve))
+          await new Promise(resolve => child.stdin!.write(Buffer.alloc(5 * MIB, 1), resolve))
           expect(await sessions()).to.have.lengthOf(1)
           child.kill(signal)
           expect(await closed).to.deep.equal([4, null])

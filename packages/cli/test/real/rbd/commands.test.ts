@@ -237,9 +237,9 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('rbd ls -l reports the images that it cannot open, and lists the rest', async () => {
+    it('rbd ls -l reports the images that it cannot open, lists the rest, and fails', async () => {
       const io = fakeIo()
-      expect(await run(['rbd', '-c', cluster.conf, 'ls', '-l', 'odd'], io)).to.equal(0)
+      expect(await run(['rbd', '-c', cluster.conf, 'ls', '-l', 'odd'], io)).to.equal(95)
       expect(io.stdout.text()).to.include('journaled@s').and.include('snapshot-copy').and.include('moved@s')
       expect(io.stderr.text()).to.match(/format 1.*\nrbd: error opening old: /)
     })
