@@ -65,21 +65,12 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     tests: ['test/session/late-changes.test.ts', 'replies during the hunt']
   },
   {
-    what: 'a maximum age of a shared request',
-    fault: 'A get_command_descriptions without a reply would block all later commands.',
-    file: 'mon-client/src/operations/command-router.ts',
-    code: 'clock.now() + MAX_SHARED_AGE_MS',
-    instead: 'Infinity',
-    tests: ['test/operations/command-router.test.ts', 'is never answered']
-  },
-  {
-    what: 'poison request isolation',
-    fault:
-      'A monitor drops the session at a request that it cannot decode, and the resend would drop each new session.',
+    what: 'sending the oldest request alone',
+    fault: 'On a lossy link, a session rarely survives the resending of all requests.',
     file: 'mon-client/src/requests/send-queue.ts',
     code: 'if (wait > 0) return',
     instead: 'if (false) return',
-    tests: ['test/requests/send-queue.test.ts', 'request 1 of ten is a request that monitors drop']
+    tests: ['test/requests/send-queue.test.ts', 'the oldest request is sent alone']
   },
   {
     what: 'backpressure on requests',
@@ -262,14 +253,14 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     what: 'reading back a log entry',
     fault: 'MLogAck arrives for an entry that an election has discarded, and never from a Tentacle peon.',
     file: 'mon-client/src/operations/log.ts',
-    code: 'while (logged === false)',
+    code: "while (result !== 'found')",
     instead: 'while (false)',
     tests: ['test/operations/log.test.ts', 'resends the identical entry']
   },
   {
     what: 'sharing the fetch of an osdmap',
     fault: 'Commands to all OSDs would each fetch and decode the map.',
-    file: 'mon-client/src/daemons/maps.ts',
+    file: 'mon-client/src/shared-fetch.ts',
     code: 'this.#inFlight ?? this.#begin()',
     instead: 'this.#begin()',
     tests: ['test/daemons/maps.test.ts', 'once for concurrent callers']

@@ -118,7 +118,7 @@ const checks: readonly Mutant[] = [
   check(
     'a monmap of epoch 0',
     'mon-client/src/session/mon-session.ts',
-    ['if (monmap.epoch > 0)', 'if (true)'],
+    ['if (decodeMonMap(next.value).epoch > 0)', 'if (true)'],
     ['test/kernel-parity/monmap.test.ts', 'whose monmap has epoch 0']
   ),
   check(

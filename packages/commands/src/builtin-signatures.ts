@@ -1,6 +1,6 @@
 import { asFloat } from './ceph-float.js'
 import { CustomCommand } from './command.js'
-import { signatures } from './generated/signatures.js'
+import { mgrFloatArguments, signatures } from './generated/signatures.js'
 import { hasTypedResult } from './results/known-results.js'
 import type { CommandFields, CommandInput } from './command.js'
 
@@ -145,6 +145,20 @@ export function validateBuiltin(command: CommandFields): CommandFields | undefin
   }
   if (required < known.required) return undefined
   return withFormat(ready ?? command)
+}
+
+/**
+ * Prepares a command object for the manager without the cluster's descriptions, which only a monitor can supply. Wraps the float
+ * arguments and applies the default format. Any other value is returned unchanged.
+ */
+export function prepareMgrCommand(command: unknown): unknown {
+  if (typeof command !== 'object' || command === null || !isCommand(command)) return command
+  const ready: Record<string, unknown> = { ...command }
+  for (const [name, value] of Object.entries(command)) {
+    if (typeof value === 'number' && mgrFloatArguments.includes(`${command.prefix}:${name}`))
+      ready[name] = asFloat(value)
+  }
+  return withFormat(ready)
 }
 
 /** Defaults `format` to `json` for commands that have a result type. */

@@ -1,9 +1,12 @@
+import { setTimer } from '@cephwire/internal'
 import { withTimeout } from './abort.js'
 import { MonClientClosedError } from './errors.js'
+import { pingDelay } from './requests/timers.js'
 import type { ProcessHold } from '@cephwire/internal'
 import type { Clock } from '@cephwire/messenger'
 import type { WaitOptions } from './call-options.js'
 import type { MonTimeoutInit } from './errors.js'
+import type { CallFacts, TimeoutExplainer } from './requests/timeout-cause.js'
 import type { SessionKeeper } from './session/keeper.js'
 
 /**
@@ -15,6 +18,7 @@ export class MonCalls {
   readonly #config: { readonly commandTimeout: number }
   readonly #hold: ProcessHold
   readonly #keeper: Pick<SessionKeeper, 'probeDuring'>
+  readonly #explainer: TimeoutExplainer
   readonly #closing = new AbortController()
   #inFlight = 0
   #drained: Promise<void> | undefined
@@ -24,8 +28,10 @@ export class MonCalls {
     clock: Clock,
     config: { readonly commandTimeout: number },
     hold: ProcessHold,
-    keeper: Pick<SessionKeeper, 'probeDuring'>
+    keeper: Pick<SessionKeeper, 'probeDuring'>,
+    explainer: TimeoutExplainer
   ) {
+    this.#explainer = explainer
     this.#keeper = keeper
     this.#clock = clock
     this.#config = config
@@ -74,19 +80,34 @@ export class MonCalls {
   /**
    * Runs the steps of a call under a single deadline. Meanwhile the process stays alive, and a silent monitor is left.
    *
-   * @param details called on timeout, returns details for the error, or `wait` to restart the timeout
+   * @param facts returns the state of the call, from which a timeout gets its reason
+   * @param keepsWaiting called on timeout. Returns true to restart the timeout.
    * @throws MonClientClosedError; MonTimeoutError; the signal's reason
    */
   async withTimeout<T>(
     operation: string,
     { signal, timeout = this.#config.commandTimeout }: WaitOptions,
     run: (signal: AbortSignal) => Promise<T>,
-    details?: () => Partial<MonTimeoutInit> | 'wait' | undefined
+    facts: () => CallFacts = () => ({}),
+    keepsWaiting?: () => boolean
   ): Promise<T> {
+    const ping = (): void => {
+      if (facts().known === undefined) this.#explainer.ping()
+    }
+    const details = (): Partial<MonTimeoutInit> | 'wait' => {
+      if (keepsWaiting?.() === true) return 'wait'
+      const current = facts()
+      return { mayHaveExecuted: current.mayHaveExecuted, ...this.#explainer.timedOut(current, timeout) }
+    }
     const deadline = { signal, timeout, closing: this.closing }
-    return this.#hold.during(() =>
-      this.#keeper.probeDuring(withTimeout(operation, deadline, this.#clock, run, details))
-    )
+    const cancelPing = timeout > 0 ? setTimer(this.#clock, pingDelay(timeout), ping) : undefined
+    try {
+      return await this.#hold.during(() =>
+        this.#keeper.probeDuring(withTimeout(operation, deadline, this.#clock, run, details))
+      )
+    } finally {
+      cancelPing?.()
+    }
   }
 
   /** Rejects new calls, and aborts the calls in flight. */

@@ -6,14 +6,15 @@ import { MonClient } from './client.js'
 import { loadCredentials, readCredentials, RenewedCredentials } from './config/credentials.js'
 import { resolveConfig } from './config/resolve-config.js'
 import { resolveMonitors } from './config/resolve-monitors.js'
-import { MON } from './config/values.js'
+import { unreachable } from './daemons/progress.js'
 import { ConfigError, invalidArgument, MonHuntError, MonTimeoutError } from './errors.js'
 import { pingWithoutSession } from './operations/ping.js'
 import { monClientOptionKinds } from './options.js'
 import { isAuthRejection } from './session/hunt.js'
 import type { PingReply } from '@cephwire/commands/results'
 import type { Clock } from '@cephwire/messenger'
-import type { MonHuntAttempt } from './errors.js'
+import type { ResolvedMonitors } from './config/monitors.js'
+import type { MonHuntAttempt, MonTimeoutInit } from './errors.js'
 import type { MonClientOptions } from './options.js'
 
 /** Options with which each client was connected. They may contain a key, so they are not a property of the client. */
@@ -43,7 +44,7 @@ export async function connect(options: MonClientOptions = {}): Promise<MonClient
     throw signal.reason
   }
   // The `signal` option destroys the client. If the client shuts down first, the listener is removed.
-  const unsubscribe = onAbort(signal, () => void client.destroy())
+  const unsubscribe = onAbort(signal, () => client.destroyAfterAbort())
   void client.closed.then(unsubscribe)
   givenOptions.set(client, options)
   return client
@@ -66,10 +67,31 @@ export async function pingMonitor(monitor: string, options: MonClientOptions = {
   const { signal, clock = systemClock, dial, features, limits } = options
   const init = { ...config, credentials: readCredentials(config), clock, dial, features, limits }
   const id = monitor.replace(/^mon\./, '')
-  return await withTimeout(`ping of mon.${id}`, { timeout: config.connectTimeout, signal }, clock, async signal => {
-    const addrs = (await resolveMonitors(config, { signal })).monitors.flatMap(({ addrs }) => addrs)
-    return await pingWithoutSession(id, addrs, init, signal)
-  })
+  let dnsErrors: readonly Error[] = []
+  const settled = new AbortController()
+  const run = (deadline: AbortSignal): Promise<PingReply> =>
+    new Promise((resolve, reject) => {
+      const signal = AbortSignal.any([deadline, settled.signal])
+      const ping = ({ monitors }: ResolvedMonitors): Promise<PingReply> =>
+        pingWithoutSession(
+          id,
+          monitors.flatMap(({ addrs }) => addrs),
+          init,
+          signal
+        )
+      // The monitors that have an address may reply while other names are still being looked up.
+      const onProgress = (soFar: ResolvedMonitors): void => {
+        dnsErrors = soFar.errors
+        if (dnsErrors.length > 0) ping(soFar).then(resolve, () => undefined)
+      }
+      resolveMonitors(config, { signal, onProgress }).then(ping).then(resolve, reject)
+    })
+  const details = (): Partial<MonTimeoutInit> => unreachable(`mon.${id}`, dnsErrors[0])
+  try {
+    return await withTimeout(`ping of mon.${id}`, { timeout: config.connectTimeout, signal }, clock, run, details)
+  } finally {
+    settled.abort()
+  }
 }
 
 /**
@@ -111,7 +133,7 @@ async function openWithTimeout(
   try {
     const open = async (signal: AbortSignal): Promise<void> => {
       await client.open(signal)
-      if (client.session?.conMode === ConMode.Crc) await checkUnencrypted(client, signal)
+      if (client.session?.conMode === ConMode.Crc) checkUnencrypted(client)
     }
     await withTimeout('connect', { timeout, signal }, clock, open, snapshotAttempts)
   } catch (error) {
@@ -123,14 +145,11 @@ async function openWithTimeout(
 }
 
 /**
- * Waits for the configuration database if it may forbid the unencrypted session, so that no request is sent before.
+ * Checks that the configuration database allows the unencrypted session, before any request is sent on it.
  * @throws ConfigError if the database requires secure mode
  */
-async function checkUnencrypted(client: MonClient, signal: AbortSignal): Promise<void> {
-  const { config } = client
-  if (!config.monConfig || !client.usesCephx || !['default', MON].includes(config.sources['msMode']!)) return
-  await client.watch.config({ signal, onetime: true }).next()
-  if (client.config.msMode !== 'secure') return
+function checkUnencrypted({ config, usesCephx }: MonClient): void {
+  if (!usesCephx || config.msMode !== 'secure') return
   const advice = 'enable secure mode on the monitors, or choose another mode with the option msMode'
   throw new ConfigError(`The configuration database requires secure mode, but the session is unencrypted: ${advice}`, {
     option: 'ms_mon_client_mode'

@@ -19,6 +19,8 @@ import type { Subscriptions } from './subscriptions/subscriptions.js'
 export interface ClientContext {
   readonly config: ResolvedConfig
   readonly clock: Clock
+  /** Full name of this host, of which `config.host` is the first label. */
+  readonly hostname: string
   /** Settings shared by all connections of the client: credentials, connection mode, nonce and limits. */
   readonly sessionInit: MonSessionInit
   readonly calls: Pick<MonCalls, 'run' | 'withTimeout' | 'closing'>
@@ -29,19 +31,13 @@ export interface ClientContext {
     SessionKeeper,
     'session' | 'monitor' | 'globalId' | 'tickets' | 'hasTickets' | 'send' | 'probeDuring' | 'untilResponsive'
   >
-  readonly requests: Pick<Requests, 'run' | 'waitFor' | 'fork'>
+  readonly requests: Pick<Requests, 'run' | 'countDuring' | 'fork'>
   readonly explainer: TimeoutExplainer
   readonly subscriptions: Pick<Subscriptions, 'open' | 'have' | 'resets'>
-  readonly capsCheck: Pick<CapsCheck, 'checkNow'>
+  readonly capsCheck: Pick<CapsCheck, 'checkNow' | 'unprovenCaps'>
   readonly tickets: Pick<TicketRenewal, 'demand'>
   /** The service that the client has registered with the manager; undefined once the service is closed. */
   service: { close(): Promise<void> } | undefined
-  /**
-   * Waits until the options from the monitors' config database have taken effect.
-   *
-   * @throws the signal's reason
-   */
-  loadMonConfig(signal: AbortSignal): Promise<void>
-  /** Asks the monitors for the epoch of their newest osdmap. Only the signal limits the wait. */
+  /** Asks the monitors for the epoch of their newest osdmap. Only the signal limits the wait, which does not keep the process alive. */
   newestOsdMapEpoch(signal: AbortSignal): Promise<number>
 }

@@ -1,5 +1,5 @@
 import { optionError, withDefaults, wrongOption } from '@cephwire/internal'
-import { CephError, parseUuid } from '@cephwire/codec'
+import { CephError, entityTypeName, parseAuthEntity, parseUuid } from '@cephwire/codec'
 import { redactKeys } from '@cephwire/codec/internal'
 import { defaultMessengerLimits } from '@cephwire/messenger'
 import { settingError } from './errors.js'
@@ -266,16 +266,12 @@ export function failOption(
 
 /** The entity that a client authenticates as, such as `client.admin`. The counterpart of Ceph's class EntityName. */
 export interface ConfigEntity {
-  /** Entity type: usually `client`, otherwise auth, mon, osd, mds or mgr. */
+  /** Entity type: usually `client`, otherwise mon, osd, mds or mgr. */
   readonly type: string
   readonly id: string
   /** Full name in the form TYPE.ID, such as `client.admin`. */
   readonly name: string
 }
-
-const TYPES = ['auth', 'mon', 'osd', 'mds', 'mgr', 'client']
-/** Maximum length of an entity id. Ceph has no such limit, but real ids are short. */
-const MAX_ID_LENGTH = 255
 
 /**
  * Parses an entity name of the form `TYPE.ID`. Only `mon.`, whose key all monitors share, may have an empty id.
@@ -284,29 +280,11 @@ const MAX_ID_LENGTH = 255
  *   is `options`
  */
 export function parseConfigEntity(name: string, source: string): ConfigEntity {
-  const dot = name.indexOf('.')
-  const type = name.slice(0, Math.max(dot, 0))
-  const id = name.slice(dot + 1)
-  if (!TYPES.includes(type) || (id === '' && type !== 'mon')) {
-    const expected = `expected TYPE.ID such as client.admin, where TYPE is one of ${TYPES.join(', ')}`
-    throw settingError(source, 'name', `Invalid entity name: ${quote(name)}, ${expected} (${source})`)
+  try {
+    const { type, id } = parseAuthEntity(name)
+    return { type: entityTypeName(type), id, name }
+  } catch (error) {
+    if (!CephError.isCephError(error)) throw error
+    throw settingError(source, 'name', `${error.message} (${source})`)
   }
-  if (id.length > MAX_ID_LENGTH) {
-    throw settingError(
-      source,
-      'name',
-      `The id of an entity name must be at most ${MAX_ID_LENGTH} characters (${source})`
-    )
-  }
-  if (/[\s\p{Cc}\p{Cf}"[\]]/u.test(id)) {
-    const message = `An entity name must not contain spaces, brackets, quotes or control characters: ${quote(name)} (${source})`
-    throw settingError(source, 'name', message)
-  }
-  return { type, id, name }
-}
-
-/** Quotes untrusted text for an error message: redacts keys, truncates it, and escapes control characters. */
-function quote(raw: string): string {
-  const text = redactKeys(raw)
-  return JSON.stringify(text.length > 64 ? `${text.slice(0, 64)}…` : text)
 }

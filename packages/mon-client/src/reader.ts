@@ -41,6 +41,8 @@ export class Backlog<T> {
 export interface Source<T> {
   /** Removes and returns the next value; undefined if there is none. */
   take(): T | undefined
+  /** Called once when the Reader ends. */
+  close?(): void
 }
 
 /** Options of a {@link Reader}. */
@@ -131,7 +133,7 @@ export class Reader<T> implements AsyncIterator<T, undefined> {
 
   /** Hook for subclasses, called once when the iterator ends. */
   protected ended(): void {
-    // Nothing to release.
+    this.#source.close?.()
   }
 
   next(): Promise<IteratorResult<T, undefined>> {

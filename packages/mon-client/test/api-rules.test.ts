@@ -227,6 +227,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       getVersionInBackground: INTERNAL,
       open: INTERNAL,
       closed: INTERNAL,
+      destroyAfterAbort: INTERNAL,
       hasLeftMsgr1: INTERNAL,
       usesCephx: INTERNAL,
       attempts: INTERNAL

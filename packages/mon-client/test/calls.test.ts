@@ -12,7 +12,8 @@ describe('Closing a client', () => {
   const hang = (options = {}): Promise<unknown> => client.command(custom({ prefix: 'hang' }), options)
 
   beforeEach(async () => {
-    world = await SmallWorld.start(1, { managers: 1 })
+    // With a fixed latency, the attempts below step through every millisecond of a call.
+    world = await SmallWorld.start(1, { managers: 1 }, [2, 2])
     world.cluster.commands.register({ signature: 'hang', handler: () => new Promise(() => undefined) })
     await run(world.connect().then(prepareCluster))
     client = await run(world.connect())
@@ -116,5 +117,56 @@ describe('Closing a client', () => {
   it('close() rejects an invalid timeout and leaves the client open', async () => {
     await rejection(client.close({ timeout: -1 }))
     await run(client.command('fsid'))
+  })
+})
+
+describe('Calls on a test cluster', () => {
+  let world: SmallWorld
+  let client: MonClient
+  const run = <T>(promise: Promise<T>): Promise<T> => world.clock.run(promise)
+
+  beforeEach(async () => {
+    world = await SmallWorld.start(3)
+    client = await run(world.connect())
+  })
+  afterEach(async () => {
+    await run(client.destroy())
+    await world.end()
+  })
+
+  it('calls and iterators that share the signal of connect() reject with its reason', async () => {
+    const shutdown = new AbortController()
+    const { signal } = shutdown
+    const other = await run(world.connect({ signal }))
+    const unread = other.watch.monmap({ signal })
+    const calls = [other.command('fsid', { signal }), other.waitForMap('osdmap', 99, { signal })]
+    shutdown.abort(new Error('shutdown'))
+    const errors = await run(Promise.all([...calls, unread.next()].map(call => rejection(call))))
+    for (const error of errors) expect(error).to.equal(signal.reason)
+    expect(other.state).to.equal('closed')
+  })
+
+  it('a monitor that answers each ping is not called stalled when the deadlines of slow commands overlap', async () => {
+    for (const { faults } of world.cluster.monitors) faults.set({ silentCommands: ['fsid'], delay: 80 })
+    const errors = await run(
+      Promise.all([3000, 3400, 4360].map(timeout => rejection(client.command('fsid', { timeout }))))
+    )
+    for (const error of errors) expect(error).to.include({ reason: 'slow' })
+  })
+
+  for (const msMode of ['secure', 'legacy'] as const) {
+    it(`the first call in ${msMode} mode has the timeout from the configuration database`, async () => {
+      await run(client.command('config set client rados_mon_op_timeout 7'))
+      const connected = world.connect({ msMode }).then(other => [other, other.config.commandTimeout] as const)
+      const [other, commandTimeout] = await run(connected)
+      await run(other.close())
+      expect(commandTimeout).to.equal(7000)
+    })
+  }
+
+  it('text() of a reply keeps a byte order mark, and json() skips it', async () => {
+    await run(client.command({ prefix: 'config-key set', key: 'k' }, { input: '\ufeff[1]' }))
+    const reply = await run(client.command({ prefix: 'config-key get', key: 'k' }))
+    expect([reply.text(), reply.json()]).to.deep.equal(['\ufeff[1]', [1]])
   })
 })

@@ -354,8 +354,8 @@ describe('MonClient with fake monitors', () => {
     it('the timeout error of statfs() suggests missing caps, or a missing pool if a pool was specified', async () => {
       await open()
       for (const [options, likely] of [
-        [{}, /"mon r"$/],
-        [{ pool: 9n }, /"mon r", or there is no pool 9$/]
+        [{}, /"pg r"$/],
+        [{ pool: 9n }, /"pg r", or there is no pool 9$/]
       ] as const) {
         const waiting = rejection(fake.client.statfs({ ...options, timeout: 100 }), MonTimeoutError)
         await fake.clock.advance(50)
@@ -391,9 +391,9 @@ describe('MonClient with fake monitors', () => {
 
   it('a command timeout has mayHaveExecuted: true only if the command was sent', async () => {
     await open()
-    const sent = rejection(fake.client.command('osd pause', { timeout: 500 }), MonTimeoutError)
+    const sent = rejection(fake.client.command('osd pause', { timeout: 1000 }), MonTimeoutError)
     expect(fake.sent(MMonCommand.type)).to.have.lengthOf(1)
-    await fake.clock.advance(500)
+    await fake.clock.advance(1000)
     expect(await sent).to.include({ mayHaveExecuted: true, retryable: false, reason: 'stalled' })
     fake.reachable = () => false
     await fake.lose()
@@ -438,7 +438,7 @@ describe('A MonClient that lives long', () => {
     })
   })
 
-  it('a read is not rejected as poison, however often the client itself leaves a monitor', async () => {
+  it('a read is not rejected, however often the client itself leaves a monitor', async () => {
     fake = await FakeClient.open()
     const read = fake.client.command({ prefix: 'fsid' })
     for (let sessions = 1; sessions <= 5; sessions++) {

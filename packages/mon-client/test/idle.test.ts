@@ -9,7 +9,7 @@ async function eventsOfAnHour(begin: (client: MonClient) => unknown): Promise<nu
   const world = await SmallWorld.start(1)
   const client = await world.clock.run(world.connect())
   begin(client)
-  await world.clock.advance(15_000)
+  await world.clock.advance(25_000)
   let events = 0
   world.events.listener = () => events++
   await world.clock.advance(HOUR)

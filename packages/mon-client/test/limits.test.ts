@@ -38,7 +38,6 @@ for (const msMode of ['crc', 'secure', 'legacy'] as const) {
       const ofWatcher = await run(rejection(client.watch.osdmap().next(), FrameTooLargeError))
       const ofRequest = await run(rejection(client.getOsdMaps(epoch, epoch), MonOutcomeUnknownError))
       for (const { message } of [ofWatcher, ofRequest]) expect(message).to.include('limits.maxFrontBytes')
-      expect(ofRequest.sessions).to.equal(1)
 
       world.cluster.bump('mgrmap')
       expect((await run(mgrmaps.next())).done).to.equal(false)

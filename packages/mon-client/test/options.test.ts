@@ -117,6 +117,7 @@ describe('parseConfigEntity()', () => {
     '.admin',
     '',
     'user.x',
+    'auth.x',
     'client.a b',
     'client.\x1b[31m',
     `client.${'x'.repeat(1000)}`
@@ -127,6 +128,6 @@ describe('parseConfigEntity()', () => {
   }
 
   it('parseConfigEntity() escapes control characters in its error message', () => {
-    expect(() => parseConfigEntity('client.\x1b[31m', 'options')).to.throw(TypeError, '"client.\\u001b[31m"')
+    expect(() => parseConfigEntity('client.\x1b[31m', 'options')).to.throw(TypeError, '"client.\\u{1b}[31m"')
   })
 })

@@ -26,7 +26,6 @@ describe('the results of a MonClient', () => {
     health: () => mon.watch.health(),
     config: () => mon.watch.config(),
     monmap: () => mon.watch.monmap(),
-    mgrmap: () => mon.watch.mgrmap(),
     raw: () => mon.watch.raw('mgrmap')
   }
   for (const [name, watch] of Object.entries(watchers)) {
@@ -35,6 +34,12 @@ describe('the results of a MonClient', () => {
       expect(sharedMutable(a, b)).to.deep.equal([])
     })
   }
+
+  it('two mgrmap watchers share only the decoded map, which a copy of the update has too', async () => {
+    const [a, b] = await Promise.all([next(mon.watch.mgrmap()), next(mon.watch.mgrmap())])
+    expect({ ...a }.map).to.equal(b.map)
+    expect(sharedMutable({ ...a, map: undefined }, b)).to.deep.equal([])
+  })
 
   it('an osdmap watcher goes on after its encoded map was transferred', async () => {
     const watcher = mon.watch.osdmap()

@@ -27,12 +27,24 @@ export function signatureTable(answers: ReadonlyMap<string, string>): string {
       ...argumentsOf(command).map(arg => `${arg.name}:${formOf(arg)}`)
     ].join(' ')
   )
+  const floats = commandsOf(answers)
+    .filter(({ ofManager }) => ofManager)
+    .flatMap(command =>
+      argumentsOf(command)
+        .filter(({ forms }) => forms.every(({ type }) => type === 'CephFloat'))
+        .map(({ name }) => `  '${command.prefix}:${name}'`)
+    )
   return `/* Written by tools/generate/record-commands.mts from the descriptions of real monitors. */
 
 /** Signatures of the monitor commands common to all releases, in the format of tools/generate/commands/signature-table.ts. */
 export const signatures = \`
 ${[DESCRIBE, ...lines].join('\n')}
 \`
+
+/** The float arguments of manager commands, as PREFIX:NAME. */
+export const mgrFloatArguments: readonly string[] = [
+${floats.join(',\n')}
+]
 `
 }
 

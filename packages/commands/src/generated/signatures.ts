@@ -286,3 +286,15 @@ sync_force validate:x yes_i_really_mean_it:x
 ?version
 ?versions
 `
+
+/** The float arguments of manager commands, as PREFIX:NAME. */
+export const mgrFloatArguments: readonly string[] = [
+  'fs quiesce:timeout',
+  'fs quiesce:expiration',
+  'fs quiesce:await_for',
+  'osd pool set threshold:num',
+  'osd reweight-by-pg:max_change',
+  'osd reweight-by-utilization:max_change',
+  'osd test-reweight-by-pg:max_change',
+  'osd test-reweight-by-utilization:max_change'
+]

@@ -69,6 +69,11 @@ export class CephOptions {
     return settingError(source, name, `${name} = ${JSON.stringify(value)} is not supported: ${advice} (${source})`)
   }
 
+  /** @internal The values of the monitors' configuration database, also those that a local value overrides. */
+  get databaseOnly(): Pick<ConfigValues, 'parsed'> {
+    return { parsed: (option, expected, parse) => this.#values.parsedFromDatabase(option, expected, parse) }
+  }
+
   /** @internal Returns these options above those of the monitors' configuration database. */
   withDatabase(database: ReadonlyMap<string, string>): CephOptions {
     return new CephOptions(this.#values.withDatabase(database))

@@ -1,4 +1,5 @@
 import { readSync } from 'node:fs'
+import { systemClock } from '@cephwire/messenger'
 import { ConfigError } from '../errors.js'
 
 /** Describes where the client's secret key comes from. The object never contains the key itself. */
@@ -41,19 +42,34 @@ export function readInlineKey(source: KeySource): string {
   })
 }
 
-let stdinKey: string | undefined
+/** Maximum number of bytes that are read from standard input, as in Ceph. */
+const MAX_STDIN_BYTES = 1024
+/** Interval between reads of an empty pipe. */
+const STDIN_POLL_INTERVAL_MS = 20
 
-/** Returns the key on standard input, for `--keyfile -`. It is read once, up to 1024 bytes as in Ceph. */
-export function keyFromStdin(): string {
-  if (stdinKey !== undefined) return stdinKey
-  const bytes = Buffer.alloc(1024)
-  let length = 0
+const stdin = { text: '', isComplete: false }
+
+/**
+ * Returns the key on standard input, for `--keyfile -`. It is read once for all clients.
+ * @throws ConfigError; the signal's reason
+ */
+export async function keyFromStdin(signal?: AbortSignal): Promise<string> {
+  while (!stdin.isComplete) {
+    if (!readStdin()) await systemClock.sleep(STDIN_POLL_INTERVAL_MS, { signal })
+  }
+  return stdin.text
+}
+
+/** Reads from standard input. Returns false if it has no data yet: any use of `process.stdin` makes a pipe non-blocking. */
+function readStdin(): boolean {
+  const bytes = Buffer.alloc(MAX_STDIN_BYTES - stdin.text.length)
   try {
-    for (let read = 1; read > 0 && length < bytes.length; length += read)
-      read = readSync(0, bytes, length, bytes.length - length, null)
-    stdinKey = bytes.toString('latin1', 0, length)
-    return stdinKey
+    const length = readSync(0, bytes)
+    stdin.text += bytes.toString('latin1', 0, length)
+    stdin.isComplete = length === 0 || length === bytes.length
+    return true
   } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'EAGAIN') return false
     throw new ConfigError('Cannot read the key from standard input', { option: 'keyfile', cause })
   } finally {
     bytes.fill(0)

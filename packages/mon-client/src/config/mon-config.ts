@@ -27,8 +27,6 @@ const runtimeGroups = ['hunting', 'keepalive', 'integrity'] as const satisfies r
 export class MonConfig {
   readonly config: ResolvedConfig
   readonly #local: ResolvedConfig
-  /** Whether the configuration database has been applied. True from the start with `no_mon_config`. */
-  isLoaded: boolean
   #snapshot: ResolvedConfig | undefined
 
   /**
@@ -37,7 +35,6 @@ export class MonConfig {
    */
   constructor(local: ResolvedConfig) {
     this.#local = local
-    this.isLoaded = !local.monConfig
     const { hunting, keepalive, integrity, sources } = local
     this.config = {
       ...local,
@@ -50,21 +47,26 @@ export class MonConfig {
 
   /** A frozen copy of the current configuration, for callers. */
   get snapshot(): ResolvedConfig {
-    // A copy of the key source would lose an inline key.
-    this.#snapshot ??= Object.freeze({ ...immutable(this.config), keySource: Object.freeze(this.config.keySource) })
+    const { keySource, warnings } = this.config
+    this.#snapshot ??= Object.freeze({
+      ...immutable(this.config),
+      // A copy of the key source would lose an inline key.
+      keySource: Object.freeze(keySource),
+      // An invalid value is noticed only when a package reads it, which may be after this copy was made.
+      get warnings() {
+        return Object.freeze([...warnings])
+      }
+    })
     return this.#snapshot
   }
 
   /**
    * Applies the full set of options from the configuration database. An option that is absent reverts to its default.
    */
-  apply(options: Options): void {
-    this.isLoaded = true
+  apply(database: Options): void {
     this.#snapshot = undefined
-    const { settings, sources } = resolveSettings(
-      {},
-      { parsed: (option, _, parse) => parseOption(options, option, parse) }
-    )
+    const options = this.#local.options.withDatabase(database)
+    const { settings, sources } = resolveSettings({}, options.databaseOnly)
     this.#merge('', runtimeSettings, [this.config, this.#local, settings], sources)
     // The first session precedes the database, so the database can only require encryption, not give it up.
     this.#merge('', ['msMode'], [this.config, this.#local, settings], settings.msMode === 'secure' ? sources : {})
@@ -77,7 +79,7 @@ export class MonConfig {
       const names = Object.keys(this.#local[group])
       this.#merge(`${group}.`, names, [this.config[group], this.#local[group], settings[group]], sources)
     }
-    Object.assign(this.config, { options: this.#local.options.withDatabase(options) })
+    Object.assign(this.config, { options })
   }
 
   #merge(
@@ -96,15 +98,4 @@ export class MonConfig {
       ;(this.config.sources as Settings)[path] = usesDatabase ? MON : source
     }
   }
-}
-
-/** Parses an option from the configuration database. As in Ceph, an invalid value is treated as unset. */
-function parseOption<T>(
-  options: Options,
-  option: string,
-  parse: (text: string) => T | undefined
-): { value: T; source: string; precedence: number } | undefined {
-  const text = options.get(option) ?? ''
-  const value = text === '' ? undefined : parse(text)
-  return value === undefined ? undefined : { value, source: MON, precedence: 0 }
 }

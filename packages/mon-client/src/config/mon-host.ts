@@ -8,9 +8,9 @@
 */
 import { canonicalHost, isIPv4, isIPv6 } from '@cephwire/codec/internal'
 import { ConfigError, DnsError } from '../errors.js'
-import { MON_PORT_LEGACY, MON_PORT_MSGR2, NamedMonitors, nonameAt, resolveNames, systemLookup } from './monitors.js'
+import { MON_PORT_LEGACY, MON_PORT_MSGR2, NamedMonitors, nonameAt, resolveNames } from './monitors.js'
 import type { EntityAddr, EntityAddrType, EntityAddrvec } from '@cephwire/codec'
-import type { Lookup, NamedMonitor } from './monitors.js'
+import type { LookupOptions, NamedMonitor, ResolvedMonitors } from './monitors.js'
 
 /** An item of `mon_host`: an address vector, a single address or a host name. */
 export type MonHostCandidate =
@@ -154,20 +154,6 @@ function parseNumber(text: string, max: number, what: string, pos: number): numb
   return Number(text)
 }
 
-interface ResolveMonHostOptions {
-  /** Function that resolves a host name to all of its addresses. Default: `dns.lookup()`. */
-  readonly lookup?: Lookup | undefined
-  readonly signal?: AbortSignal | undefined
-}
-
-/** Initial monitor addresses after DNS resolution, and the lookups that failed. */
-export interface ResolvedMonitors {
-  /** Monitors to connect to. Never empty. */
-  readonly monitors: readonly NamedMonitor[]
-  /** Errors of the host names that could not be resolved, one per name. */
-  readonly errors: readonly DnsError[]
-}
-
 /**
  * Resolves the host names in a parsed `mon_host` to all of their addresses, and gives each monitor a provisional name
  * such as `noname-a`, as Ceph does.
@@ -177,31 +163,37 @@ export interface ResolvedMonitors {
  */
 export async function resolveMonHost(
   candidates: readonly MonHostCandidate[],
-  { lookup = systemLookup, signal }: ResolveMonHostOptions = {}
+  options: LookupOptions = {}
 ): Promise<ResolvedMonitors> {
   const names = candidates.flatMap(candidate => (candidate.kind === 'name' ? [candidate.name] : []))
-  const results = await resolveNames(names, lookup, signal)
-  const monitors = new NamedMonitors()
-  let index = 0
-  for (const candidate of candidates) {
-    if (candidate.kind === 'addrvec') monitors.add(nonameAt(index++), candidate.addrs)
-    else if (candidate.kind === 'addr') monitors.addAmbiguous(nonameAt(index++), candidate.addr)
-    else {
-      for (const host of results.get(candidate.name)?.hosts ?? []) {
-        const addr: EntityAddr = { type: candidate.type, nonce: 0, host, port: candidate.port }
-        monitors.addAmbiguous(nonameAt(index++), addr)
-      }
-    }
-  }
-  const errors = [...results.values()].flatMap(({ error }) => (error === undefined ? [] : [error]))
-  if (monitors.list.length === 0) {
+  const { monitors, errors } = await resolveNames(names, hostsOf => monitorsOf(candidates, hostsOf), options)
+  if (monitors.length === 0) {
     if (errors.length === 1) throw errors[0]!
     throw new DnsError(`None of the ${errors.length} names in mon_host has an address: check mon_host and DNS`, {
       names: errors.flatMap(error => error.names),
       errors
     })
   }
-  return { monitors: monitors.list, errors }
+  return { monitors, errors }
+}
+
+function monitorsOf(
+  candidates: readonly MonHostCandidate[],
+  hostsOf: (name: string) => readonly string[]
+): readonly NamedMonitor[] {
+  const monitors = new NamedMonitors()
+  let index = 0
+  for (const candidate of candidates) {
+    if (candidate.kind === 'addrvec') monitors.add(nonameAt(index++), candidate.addrs)
+    else if (candidate.kind === 'addr') monitors.addAmbiguous(nonameAt(index++), candidate.addr)
+    else {
+      for (const host of hostsOf(candidate.name)) {
+        const addr: EntityAddr = { type: candidate.type, nonce: 0, host, port: candidate.port }
+        monitors.addAmbiguous(nonameAt(index++), addr)
+      }
+    }
+  }
+  return monitors.list
 }
 
 const isIP = (text: string): boolean => isIPv4(text) || isIPv6(text)

@@ -72,7 +72,7 @@ export function nonameAt(index: number): string {
 export type Lookup = (name: string) => Promise<readonly { readonly address: string }[]>
 
 /** Resolves a host name with getaddrinfo(3), which uses /etc/hosts, DNS and any other configured source. */
-export const systemLookup: Lookup = async name => {
+const systemLookup: Lookup = async name => {
   // Imported lazily: most configurations list IP addresses.
   const { lookup } = await import('node:dns/promises')
   return lookup(name, { all: true, verbatim: true })
@@ -87,22 +87,51 @@ interface LookupResult {
 /** Maximum number of concurrent DNS lookups. getaddrinfo runs on libuv's shared pool of four threads. */
 const MAX_CONCURRENT_LOOKUPS = 4
 
+/** Initial monitor addresses after DNS resolution, and the lookups that failed. */
+export interface ResolvedMonitors {
+  readonly monitors: readonly NamedMonitor[]
+  /** Errors of the host names that could not be resolved, one per name. */
+  readonly errors: readonly DnsError[]
+}
+
+export interface LookupOptions {
+  /** Function that resolves a host name to all of its addresses. Default: `dns.lookup()`. */
+  readonly lookup?: Lookup | undefined
+  /** Called with the result so far, before the lookups and after each. A name that has no answer yet is among the errors. */
+  readonly onProgress?: ((soFar: ResolvedMonitors) => void) | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
 /**
  * Resolves host names concurrently, with one lookup per distinct name.
  *
+ * @param listMonitors builds the monitors from the IP addresses of each name
  * @throws the signal's reason if it is aborted; lookups in flight are abandoned
  */
 export async function resolveNames(
   names: readonly string[],
-  lookup: Lookup,
-  signal?: AbortSignal
-): Promise<ReadonlyMap<string, LookupResult>> {
-  const results = new Map<string, LookupResult>()
-  const resolve = async (name: string): Promise<unknown> => results.set(name, await resolveName(name, lookup, signal))
+  listMonitors: (hostsOf: (name: string) => readonly string[]) => readonly NamedMonitor[],
+  { lookup = systemLookup, onProgress, signal }: LookupOptions
+): Promise<ResolvedMonitors> {
+  const results = new Map<string, LookupResult>(names.map(name => [name, { hosts: [], error: noAnswerError(name) }]))
+  const soFar = (): ResolvedMonitors => ({
+    monitors: listMonitors(name => results.get(name)!.hosts),
+    errors: [...results.values()].flatMap(({ error }) => error ?? [])
+  })
+  const resolve = async (name: string): Promise<void> => {
+    results.set(name, await resolveName(name, lookup, signal))
+    onProgress?.(soFar())
+  }
+  if (names.length > 0) onProgress?.(soFar())
   await forEachConcurrent(new Set(names), resolve, MAX_CONCURRENT_LOOKUPS)
-  // Return the results in input order, not in completion order.
-  return new Map(names.map(name => [name, results.get(name)!]))
+  return soFar()
 }
+
+export const noAnswerError = (name: string): DnsError =>
+  new DnsError(`DNS has not answered for ${JSON.stringify(name)}: check the name servers`, {
+    names: [name],
+    errors: []
+  })
 
 async function resolveName(name: string, lookup: Lookup, signal?: AbortSignal): Promise<LookupResult> {
   try {

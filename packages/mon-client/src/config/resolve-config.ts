@@ -82,7 +82,7 @@ export async function resolveConfig(options: MonClientOptions = {}, env?: Enviro
     warnings
   })
   const settings = resolveSettings(options, values)
-  const key = resolveKey(values)
+  const key = await resolveKey(values, options.signal)
   const monitors = resolveMonitorSource(values, conf, tried)
   if (denied !== undefined && monitors.source === 'default') throw denied
   const fsid = resolveFsid(values, monitors)
@@ -113,8 +113,11 @@ export async function resolveConfig(options: MonClientOptions = {}, env?: Enviro
 
 const isTrue = (value = ''): boolean => parseBoolean(value) === true
 
-/** Implements `ceph_get_short_hostname()`. In a container, NODE_NAME is the name of the real host. */
-const shortHostname = (env: Environment): string => redactKeys(env['NODE_NAME'] ?? hostname()).split('.', 1)[0]!
+/** Returns the name of this host. In a container, NODE_NAME is the name of the real host. */
+export const hostnameIn = (env: Environment): string => redactKeys(env['NODE_NAME'] ?? hostname())
+
+/** Implements `ceph_get_short_hostname()`. */
+const shortHostname = (env: Environment): string => hostnameIn(env).split('.', 1)[0]!
 
 interface Sourced<T> {
   readonly value: T
@@ -215,17 +218,17 @@ function metaVariables({ type, id, name }: ConfigEntity, cluster: string, env: E
  * Selects the key source with the highest precedence. Within one source, `key` wins over `keyfile` and `keyfile` over
  * `keyring`, as in Ceph.
  */
-function resolveKey(values: ConfigValues): WithPrecedence<KeySource> {
+async function resolveKey(values: ConfigValues, signal?: AbortSignal): Promise<WithPrecedence<KeySource>> {
   const { option, value, source, precedence } = values.highestPrecedence('key', 'keyfile', 'keyring') ?? NO_KEYRING
   const bare = values.highestPrecedence('key', 'keyfile')
-  const key = bare && bareKey(bare)
+  const key = bare && (await bareKey(bare.option, bare.value, signal))
   if (option !== 'keyring') return { value: key!, source, precedence }
   return { value: { kind: 'keyring', paths: splitPaths(value), ...(key && { fallback: key }) }, source, precedence }
 }
 
-function bareKey({ option, value }: { readonly option: string; readonly value: string }): KeySource {
+async function bareKey(option: string, value: string, signal?: AbortSignal): Promise<KeySource> {
   if (option === 'key') return inlineKey(value)
-  return value === '-' ? inlineKey(keyFromStdin()) : { kind: 'keyfile', path: value }
+  return value === '-' ? inlineKey(await keyFromStdin(signal)) : { kind: 'keyfile', path: value }
 }
 
 const NO_KEYRING = { option: 'keyring', value: '', source: 'default', precedence: 0 } as const

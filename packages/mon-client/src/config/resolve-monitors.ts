@@ -1,14 +1,15 @@
 import { promises as fs } from 'node:fs'
+import { hostname } from 'node:os'
 import { copyData, copyOptions, raceSignal } from '@cephwire/internal'
 import { CephError, parseEntityAddr } from '@cephwire/codec'
 import { checkCall } from '../call-options.js'
 import { ConfigError, DnsError, invalidArgument } from '../errors.js'
 import { parseMonHost, resolveMonHost } from './mon-host.js'
-import { NamedMonitors, resolveNames, systemLookup } from './monitors.js'
+import { NamedMonitors, noAnswerError, resolveNames } from './monitors.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { CephConf } from './ceph-conf.js'
-import type { MonHostCandidate, ResolvedMonitors } from './mon-host.js'
-import type { Lookup, NamedMonitor } from './monitors.js'
+import type { MonHostCandidate } from './mon-host.js'
+import type { LookupOptions, NamedMonitor, ResolvedMonitors } from './monitors.js'
 import type { ConfigValues } from './values.js'
 
 /** Configured source of the monitor addresses, before DNS resolution. */
@@ -138,22 +139,20 @@ export interface SrvRecord {
 /** Resolves the SRV records of a name. If there are no records, rejects or returns an empty array. */
 type ResolveSrv = (name: string) => Promise<readonly SrvRecord[]>
 
-export interface DnsSrvOptions {
+export interface DnsSrvOptions extends LookupOptions {
   /** Function that queries SRV records. Default: `dns.resolveSrv()`. */
   readonly resolveSrv?: ResolveSrv
-  /** Function that resolves an SRV target to all of its addresses. Default: `dns.lookup()`. */
-  readonly lookup?: Lookup
   /**
-   * Function that returns the text of resolv.conf, for its search domains. Errors are ignored. Default: reads
-   * /etc/resolv.conf.
+   * Function that returns the text of resolv.conf, for its search domains. Errors are ignored. Default: the
+   * system's configuration.
    */
   readonly readResolvConf?: () => Promise<string>
-  readonly signal?: AbortSignal
 }
 
 const dnsSrvOptions = {
   resolveSrv: 'function',
   lookup: 'function',
+  onProgress: 'function',
   readResolvConf: 'function',
   signal: 'signal'
 } as const satisfies OptionKinds<DnsSrvOptions>
@@ -189,8 +188,8 @@ export function searchDomains(resolvConf: string): readonly string[] {
 }
 
 /**
- * Discovers monitors through DNS SRV records. Without a domain, tries the search domains of resolv.conf in order and
- * then the bare name, because Node's resolver does not apply search domains.
+ * Discovers monitors through DNS SRV records. Ceph queries them with res_nsearch(3), which applies the search domains.
+ * Node's resolver does not, so they are applied here.
  *
  * @param srvName `mon_dns_srv_name`, such as `ceph-mon` or `ceph-mon_example.com`
  * @throws DnsError if no monitor is found
@@ -200,25 +199,26 @@ export async function resolveDnsSrv(
   srvName = DEFAULT_DNS_SRV_NAME,
   options: DnsSrvOptions = {}
 ): Promise<ResolvedMonitors> {
-  const { lookup = systemLookup, signal } = options
   const records = await findRecords(parseDnsSrvName(srvName), options)
-  const results = await resolveNames(
-    records.map(record => record.name),
-    lookup,
-    signal
-  )
+  const names = records.map(record => record.name)
+  const { monitors, errors } = await resolveNames(names, hostsOf => monitorsOfRecords(records, hostsOf), options)
+  if (monitors.length > 0) return { monitors, errors }
+  throw new DnsError("Cannot resolve any target of the monitors' DNS SRV records: check the records", { names, errors })
+}
+
+function monitorsOfRecords(
+  records: readonly SrvRecord[],
+  hostsOf: (name: string) => readonly string[]
+): readonly NamedMonitor[] {
   const monitors = new NamedMonitors()
   const taken = new Set<string>()
   for (const { name, port, priority, weight } of records) {
-    for (const host of results.get(name)?.hosts ?? []) {
+    for (const host of hostsOf(name)) {
       const addr = { type: 'any', nonce: 0, host, port } as const
       monitors.addAmbiguous(uniqueName(name.split('.', 1)[0]!, taken), addr, priority, weight)
     }
   }
-  const errors = [...results.values()].flatMap(({ error }) => (error === undefined ? [] : [error]))
-  if (monitors.list.length > 0) return { monitors: monitors.list, errors }
-  const names = records.map(record => record.name)
-  throw new DnsError("Cannot resolve any target of the monitors' DNS SRV records: check the records", { names, errors })
+  return monitors.list
 }
 
 /**
@@ -233,11 +233,13 @@ function uniqueName(label: string, taken: Set<string>): string {
 
 async function findRecords({ service, domain }: DnsSrvName, options: DnsSrvOptions): Promise<readonly SrvRecord[]> {
   const { resolveSrv: resolve = systemResolveSrv, readResolvConf = systemResolvConf, signal } = options
-  const bare = `_${service}._tcp`
-  const suffixes = domain === '' ? [...searchDomains(await readResolvConf().catch(() => '')), ''] : [domain]
-  const names = suffixes.map(suffix => (suffix === '' ? bare : `${bare}.${suffix}`))
+  const given = domain === '' ? `_${service}._tcp` : `_${service}._tcp.${domain}`
+  const suffixes = given.endsWith('.') ? [] : searchDomains(await readResolvConf().catch(() => ''))
+  const searched = suffixes.map(suffix => `${given}.${suffix}`)
+  const names = domain === '' ? [...searched, given] : [given, ...searched]
   const errors: unknown[] = []
   for (const name of names) {
+    options.onProgress?.({ monitors: [], errors: [noAnswerError(name)] })
     try {
       // The target "." says that the service is not there (RFC 2782); Node gives it as ''.
       const found = (await raceSignal(resolve(name), signal)).filter(({ name }) => name !== '' && name !== '.')
@@ -261,6 +263,10 @@ async function systemResolveSrv(name: string): Promise<readonly SrvRecord[]> {
   return resolveSrv(name)
 }
 
-function systemResolvConf(): Promise<string> {
-  return fs.readFile('/etc/resolv.conf', 'utf8')
+/** Returns resolv.conf as the system's resolver applies it: the search list defaults to the host's domain, and LOCALDOMAIN replaces it. */
+async function systemResolvConf(): Promise<string> {
+  const hostDomain = hostname().split('.').slice(1).join('.')
+  const file = await fs.readFile('/etc/resolv.conf', 'utf8').catch(() => '')
+  const override = process.env['LOCALDOMAIN']
+  return override === undefined ? `domain ${hostDomain}\n${file}` : `search ${override}`
 }

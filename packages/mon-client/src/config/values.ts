@@ -157,14 +157,32 @@ export class ConfigValues {
     throw settingError(found.source, option, `Expected ${expected} as ${option} (${found.source})`)
   }
 
+  /** Returns the database's value of an option like `parsed()`, even if it is overridden. An invalid value is passed over. */
+  parsedFromDatabase<T>(
+    option: string,
+    expected: string,
+    parse: (text: string) => T | undefined
+  ): { value: T; source: string; precedence: number } | undefined {
+    const text = this.expand(this.#init.database?.get(option) ?? '')
+    if (text === '') return undefined
+    const value = parse(text)
+    if (value !== undefined) return { value, source: MON, precedence: 0 }
+    this.#warnInvalid(option, expected, MON)
+    return undefined
+  }
+
   /** Returns an option. Like Ceph, passes over an invalid value of ceph.conf or of the database, and takes the next source. */
   valid(option: string, expected: string, isValid: (text: string) => boolean): SourcedValue | undefined {
     const found = this.expanded(option)
     if (found === undefined || isValid(found.value)) return found
     if (found.source !== MON && found.precedence !== CONF_PRECEDENCE) return found
-    this.warn(`Ignoring ${option}: expected ${expected} (${found.source})`)
+    this.#warnInvalid(option, expected, found.source)
     if (found.source === MON) return undefined
     return new ConfigValues({ ...this.#init, conf: undefined }).valid(option, expected, isValid)
+  }
+
+  #warnInvalid(option: string, expected: string, source: string): void {
+    this.warn(`Ignoring ${option}: expected ${expected} (${source})`)
   }
 
   /** Adds a warning, unless it has been given before. */

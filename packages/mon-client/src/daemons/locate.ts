@@ -178,6 +178,7 @@ export class ActiveMgr {
     run: (daemon: Daemon, signal: AbortSignal) => Promise<void>
   ): Promise<void> {
     progress.stage = 'locating'
+    progress.mgr = this
     const daemon = await this.locate(signal)
     progress.daemon = daemon.name
     const replaced = (signal: AbortSignal): Promise<void> => this.replaced(signal)

@@ -1,6 +1,8 @@
 import { decode } from '@cephwire/codec'
 import { fsMapCodec, mgrMapCodec } from '@cephwire/maps'
-import { Waiters } from '../abort.js'
+import { waitAtMost } from '../abort.js'
+import { TargetError } from '../errors.js'
+import { SharedFetch } from '../shared-fetch.js'
 import { LatestBuffer } from '../subscriptions/buffers.js'
 import { OsdMapTracker } from '../subscriptions/decoded-maps.js'
 import { fsMapFeed, mgrMapFeed, osdMapFeed } from '../subscriptions/maps.js'
@@ -10,7 +12,10 @@ import type { ClientContext } from '../context.js'
 import type { EncodedMap } from '../subscriptions/maps.js'
 import type { Watcher, WatchOptions } from '../subscriptions/watcher.js'
 
-type MapsContext = Pick<ClientContext, 'subscriptions' | 'newestOsdMapEpoch'>
+type MapsContext = Pick<ClientContext, 'subscriptions' | 'newestOsdMapEpoch' | 'clock' | 'calls'>
+
+/** Time for which a lookup waits for the monitors to confirm or replace the cached osdmap. */
+const REFRESH_WAIT_MS = 250
 
 /** Fetches the osdmap, fsmap and mgrmap on demand, to look up daemon addresses. */
 export class DaemonMaps {
@@ -19,10 +24,33 @@ export class DaemonMaps {
   #osdMap: OsdMap | undefined
   /** Number of cluster resets that had been detected when the cached osdmap arrived. */
   #resets = 0
+  /** The pending check for a newer osdmap. It outlasts the lookup that has started it, so that it completes on a slow link too. */
+  #refresh: Promise<unknown> | undefined
   readonly #osdMaps = new SharedFetch(signal => this.#nextOsdMap(signal))
 
   constructor(context: MapsContext) {
     this.#context = context
+  }
+
+  /**
+   * Looks something up in the latest osdmap, or in the cached one if the monitors do not reply, as when they have no quorum.
+   * As in librados, only the latest map can show that a target is down or does not exist.
+   *
+   * @throws the TargetError of `find`; the errors of osdMap()
+   */
+  async findInOsdMap<T>(find: (map: OsdMap) => T, signal: AbortSignal): Promise<T> {
+    const { clock, calls, subscriptions } = this.#context
+    signal.throwIfAborted()
+    if (this.#osdMap !== undefined && this.#resets === subscriptions.resets) {
+      this.#refresh ??= this.osdMap(calls.closing).finally(() => (this.#refresh = undefined))
+      await waitAtMost(this.#refresh, REFRESH_WAIT_MS, clock, signal)
+      try {
+        return find(this.#osdMap)
+      } catch (error) {
+        if (!(error instanceof TargetError)) throw error
+      }
+    }
+    return find(await this.osdMap(signal))
   }
 
   /**
@@ -65,63 +93,5 @@ export class DaemonMaps {
   mgrMaps(options: Pick<WatchOptions, 'onetime'> = {}): Watcher<EncodedMap, MgrMap> {
     const buffer = new LatestBuffer(({ bytes }: EncodedMap) => decode(mgrMapCodec, bytes))
     return this.#context.subscriptions.open('mgrmap', mgrMapFeed, buffer, options)
-  }
-}
-
-interface InFlightFetch<T> {
-  readonly result: Promise<T>
-  readonly controller: AbortController
-  /** The callers. They do not wait on `result`, which would retain each caller that gives up until the fetch ends. */
-  readonly waiters: Waiters
-}
-
-/** Coalesces concurrent requests for a value into a single fetch. */
-export class SharedFetch<T> {
-  readonly #fetch: (signal: AbortSignal) => Promise<T>
-  #inFlight: InFlightFetch<T> | undefined
-
-  /**
-   * Wraps a fetch function so that concurrent callers share one call of it.
-   * @param fetch function that fetches the value; its signal is aborted when no caller is waiting any more
-   */
-  constructor(fetch: (signal: AbortSignal) => Promise<T>) {
-    this.#fetch = fetch
-  }
-
-  get inFlight(): boolean {
-    return this.#inFlight !== undefined
-  }
-
-  /**
-   * Returns the result of the fetch in flight, starting a fetch if necessary.
-   *
-   * @throws the error of the fetch, or the signal's reason
-   */
-  async get(signal: AbortSignal): Promise<T> {
-    signal.throwIfAborted()
-    const inFlight = this.#inFlight ?? this.#begin()
-    try {
-      await inFlight.waiters.next(signal)
-      return await inFlight.result
-    } finally {
-      if (inFlight.waiters.size === 0) {
-        this.#ended(inFlight)
-        inFlight.controller.abort(signal.reason)
-      }
-    }
-  }
-
-  #begin(): InFlightFetch<T> {
-    const controller = new AbortController()
-    const inFlight = { result: this.#fetch(controller.signal), controller, waiters: new Waiters() }
-    this.#inFlight = inFlight
-    const ended = (): void => this.#ended(inFlight)
-    inFlight.result.then(ended, ended)
-    return inFlight
-  }
-
-  #ended(inFlight: InFlightFetch<T>): void {
-    if (this.#inFlight === inFlight) this.#inFlight = undefined
-    inFlight.waiters.wake()
   }
 }

@@ -14,12 +14,8 @@ import { daemonsOf } from './connection.js'
 import { DaemonProgress } from './progress.js'
 import type { MdsInfo } from '@cephwire/maps'
 import type { LosslessSession } from '@cephwire/messenger'
-import type { ClientContext } from '../context.js'
-import type { TimeoutCause } from '../requests/timeout-cause.js'
 import type { ConnectToOptions, DaemonContext, DaemonCredentials, DaemonConnector } from './connection.js'
 import type { Daemon } from './locate.js'
-
-type MdsContext = DaemonContext & Pick<ClientContext, 'explainer' | 'loadMonConfig'>
 
 /** Options of `MonClient.connectToMds()`. `signal` and `timeout` apply only until the session is open. */
 export interface ConnectToMdsOptions extends Omit<ConnectToOptions, 'osdmap'> {
@@ -51,7 +47,7 @@ export function throwIfSessionOpen(context: DaemonContext, { name, addrs }: Daem
 
 /** Opens a lossless session with an MDS, from the client's own address and global_id. */
 export async function connectToMds(
-  context: MdsContext,
+  context: DaemonContext,
   mds: MdsTarget,
   options: ConnectToMdsOptions
 ): Promise<LosslessSession> {
@@ -86,17 +82,15 @@ function toDaemon(mds: MdsTarget): Daemon {
   return { name: sanitize(`mds.${name}`, 128), service: ServiceId.Mds, addrs: mds.addrs }
 }
 
-function openSession(context: MdsContext, daemon: Daemon, options: ConnectToMdsOptions): Promise<LosslessSession> {
+function openSession(context: DaemonContext, daemon: Daemon, options: ConnectToMdsOptions): Promise<LosslessSession> {
   const operation = `connect to ${daemon.name}`
   const progress = new DaemonProgress()
   progress.daemon = daemon.name
-  const explain = (): TimeoutCause | undefined => context.explainer.explain({ operation, hints: {}, attempts: 0 })
-  const run = async (signal: AbortSignal): Promise<LosslessSession> => {
-    // The configuration database may require secure mode.
-    await context.loadMonConfig(signal)
+  const run = (signal: AbortSignal): Promise<LosslessSession> => {
     progress.stage = 'connecting'
     return openLosslessSession({
-      connect: ({ session, signal }) => daemonsOf(context).connectAsClient(daemon, { ...options, session }, signal),
+      connect: ({ session, signal }) =>
+        daemonsOf(context).connectAsClient(daemon, { ...options, session }, signal, { progress }),
       onFault: error => {
         progress.failed(error)
         options.onFault?.(error)
@@ -108,10 +102,10 @@ function openSession(context: MdsContext, daemon: Daemon, options: ConnectToMdsO
       signal
     })
   }
-  return context.calls.withTimeout(operation, options, run, () => progress.timeoutDetails(explain))
+  return context.calls.withTimeout(operation, options, run, () => progress.facts())
 }
 
-/** Returns the owner for commands to an MDS. Each attempt authenticates again, to get a global_id of its own. */
+/** Returns the connector for commands to an MDS. Each attempt authenticates again, to get a global_id of its own. */
 export function mdsCommandConnector(context: DaemonContext): DaemonConnector {
   const daemons = daemonsOf(context)
   return {

@@ -1,18 +1,16 @@
-import { MCommandReply, MMgrCommandReply } from '@cephwire/messages'
 import { onAbort } from '@cephwire/internal'
 import { runOrDestroy } from '../abort.js'
 import { MonClientClosedError, MonSessionError } from '../errors.js'
+import { LEAST_CAPS } from '../least-caps.js'
 import { drain } from '../session/backpressure.js'
 import { withFreshNonce } from '../session/mon-connection.js'
 import { daemonsOf, forCommands } from './connection.js'
 import { ActiveMgr } from './locate.js'
-import { mayRetryDaemon, NO_MGR, DaemonProgress } from './progress.js'
-import type { Features } from '@cephwire/codec'
+import { mayRetryDaemon, DaemonProgress } from './progress.js'
 import type { Connection, Message, OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { Request } from '../requests/request.js'
 import type { Requests } from '../requests/requests.js'
-import type { RequestFacts, TimeoutCause } from '../requests/timeout-cause.js'
 import type { DaemonContext } from './connection.js'
 
 export type MgrContext = DaemonContext & Pick<ClientContext, 'requests' | 'explainer' | 'capsCheck'>
@@ -40,14 +38,12 @@ class MgrSession {
     this.#context = context
     this.#requests = context.requests.fork(
       { send: message => this.#send(message), drain: () => drain(this.#connection) },
-      { ping: () => context.explainer.ping(), explain: facts => this.#explain(facts) }
+      {
+        ping: () => context.explainer.ping(),
+        timedOut: (_, timeout) => context.explainer.timedOut(this.#progress.facts(LEAST_CAPS['mgrCommand()']), timeout)
+      }
     )
     onAbort(context.calls.closing, () => this.#requests.rejectAll(new MonClientClosedError()))
-  }
-
-  /** Features of the active manager; 0 before the mgrmap has arrived. */
-  get features(): Features {
-    return this.#mgr?.map?.activeMgrFeatures ?? 0n
   }
 
   /**
@@ -73,11 +69,6 @@ class MgrSession {
     if (this.#connection?.state !== 'ready') return false
     this.#connection.send(message)
     return true
-  }
-
-  #explain(facts: RequestFacts): TimeoutCause | undefined {
-    if (this.#mgr?.map?.available === false) return NO_MGR
-    return this.#progress.timeoutCause(() => this.#context.explainer.explain({ ...facts, hints: { caps: 'mon r' } }))
   }
 
   /** Connects to the active manager, and reconnects while requests are pending. */
@@ -141,9 +132,7 @@ class MgrSession {
   async #receive(messages: AsyncIterator<Message, undefined>): Promise<void> {
     const { value: message, done } = await messages.next()
     if (done === true) throw new MonSessionError('The manager closed the connection')
-    // MCommandReply and MMgrCommandReply have the same fields.
-    const reply = message.type === MCommandReply.type ? { ...message, type: MMgrCommandReply.type } : message
-    this.#requests.handleReply(message.tid, reply)
+    this.#requests.handleReply(message.tid, message)
   }
 }
 

@@ -1,21 +1,21 @@
-import { arch, cpus, hostname, release, totalmem, version } from 'node:os'
+import { cpus, machine, release, totalmem, version } from 'node:os'
 import { checkOptions, setTimer } from '@cephwire/internal'
 import { Errno } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MMgrClose, MMgrConfigure, MMgrOpen, MMgrReport } from '@cephwire/messages'
 import { runOrDestroy, Waiters, withTimeout } from '../abort.js'
 import { checkCall, checkString, waitOptions } from '../call-options.js'
 import { invalidArgument, MonClientClosedError, MonCommandError, sanitize } from '../errors.js'
+import { LEAST_CAPS } from '../least-caps.js'
 import { daemonsOf } from './connection.js'
 import { untilReplaced, withActiveMgr } from './locate.js'
-import { NO_MGR, DaemonProgress } from './progress.js'
+import { DaemonProgress } from './progress.js'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { WaitOptions } from '../call-options.js'
-import type { TimeoutCause } from '../requests/timeout-cause.js'
 import type { DaemonContext } from './connection.js'
 import type { ActiveMgr } from './locate.js'
 
-type ServiceContext = DaemonContext & Pick<ClientContext, 'explainer' | 'service' | 'hold'>
+type ServiceContext = DaemonContext & Pick<ClientContext, 'hostname' | 'service' | 'hold'>
 
 /** Identity and metadata of a service daemon, such as a gateway. The arguments of rados_service_register(). */
 export interface ServiceInit {
@@ -121,7 +121,6 @@ class Registration implements RegisteredService {
   /** Waiters that are woken when the manager session opens or closes. */
   readonly #changes = new Waiters()
   readonly #progress = new DaemonProgress()
-  #mgr: ActiveMgr | undefined
   readonly #controller = new AbortController()
   readonly #running: Promise<void>
   #closed: Promise<void> | undefined
@@ -129,7 +128,7 @@ class Registration implements RegisteredService {
   constructor(context: ServiceContext, { service, daemon, metadata, status = {} }: ServiceInit) {
     this.#context = context
     this.#name = { serviceName: service, daemonName: daemon }
-    this.#metadata = new Map(Object.entries({ ...hostMetadata(), ...metadata }))
+    this.#metadata = new Map(Object.entries({ ...hostMetadata(context.hostname), ...metadata }))
     this.#status = new Map(Object.entries(status))
     this.#running = this.#run(this.#controller.signal)
   }
@@ -142,17 +141,15 @@ class Registration implements RegisteredService {
   async waitUntilReady(options: WaitOptions = {}): Promise<void> {
     options = checkCall(options, waitOptions, 'service.waitUntilReady')
     const operation = `registration of ${this.#name.serviceName}.${this.#name.daemonName}`
-    const explain = (): TimeoutCause | undefined =>
-      this.#mgr?.map?.available === false
-        ? NO_MGR
-        : this.#context.explainer.explain({ operation, hints: { caps: 'mon r' }, attempts: 0 })
     const run = async (signal: AbortSignal): Promise<void> => {
       while (this.#session === undefined) {
         if (this.#closed !== undefined) throw new MonClientClosedError('The service is closed: register it again')
         await this.#changes.next(signal)
       }
     }
-    return this.#context.calls.withTimeout(operation, options, run, () => this.#progress.timeoutDetails(explain))
+    return this.#context.calls.withTimeout(operation, options, run, () =>
+      this.#progress.facts(LEAST_CAPS['registerService()'])
+    )
   }
 
   close(): Promise<void> {
@@ -203,7 +200,6 @@ class Registration implements RegisteredService {
   }
 
   async #register(mgr: ActiveMgr, signal: AbortSignal): Promise<void> {
-    this.#mgr = mgr
     await mgr.whileActive(this.#progress, signal, async (daemon, signal) => {
       const connection = await daemonsOf(this.#context).connectAsClient(daemon, {}, signal, {
         progress: this.#progress
@@ -265,10 +261,10 @@ class Registration implements RegisteredService {
 }
 
 /** Returns host metadata under the keys that Ceph's collect_sys_info() uses (src/common/util.cc). */
-function hostMetadata(): Readonly<Record<string, string>> {
+function hostMetadata(hostname: string): Readonly<Record<string, string>> {
   return {
-    hostname: process.env['NODE_NAME'] ?? hostname(),
-    arch: arch(),
+    hostname,
+    arch: machine(),
     cpu: cpus()[0]?.model ?? '',
     kernel_version: release(),
     kernel_description: version(),

@@ -1,17 +1,17 @@
 import { CephFloat } from '@cephwire/commands'
 import { CodecError, formatEntityAddr, parseEntityAddr } from '@cephwire/codec'
 import { invalidArgument, MonCommandError, argumentOutOfRange } from '../errors.js'
+import { LEAST_CAPS } from '../least-caps.js'
 import { commandRequest, prepareCommand } from './command.js'
 import { waitForMap } from './map-versions.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { ClientContext } from '../context.js'
-import type { MonTimeoutInit } from '../errors.js'
 import type { MonCommand, PreparedCommand } from './command.js'
 import type { WaitOptions } from '../call-options.js'
 
 type BlocklistContext = Pick<
   ClientContext,
-  'calls' | 'requests' | 'monmaps' | 'explainer' | 'subscriptions' | 'newestOsdMapEpoch'
+  'calls' | 'requests' | 'monmaps' | 'capsCheck' | 'subscriptions' | 'newestOsdMapEpoch'
 >
 
 /** Options of `blocklistAdd()`. */
@@ -31,15 +31,13 @@ export async function blocklistAdd(
   addr: string,
   options: BlocklistAddOptions
 ): Promise<void> {
-  const { calls, requests, monmaps, explainer } = context
+  const { calls, requests, monmaps } = context
   const { signal, timeout, ...entry } = options
   const { blocklist, blacklist } = blocklistCommands(addr, entry)
   const name = `blocklisting ${addr}`
   let sent = false
-  const details = (): Partial<MonTimeoutInit> => ({
-    mayHaveExecuted: sent,
-    ...explainer.explain({ operation: name, hints: { caps: 'osd r' }, attempts: Number(sent) })
-  })
+  // The caps for the current step. Monitors refuse a command with an error, but drop the later steps silently.
+  let caps: readonly string[] = []
   const add = async (signal: AbortSignal): Promise<void> => {
     const rest = { signal, timeout: 0 }
     const run = ({ json }: PreparedCommand): Promise<unknown> =>
@@ -50,16 +48,20 @@ export async function blocklistAdd(
       if (blacklist === undefined || !isBeforeBlocklist(error)) throw error
       await run(blacklist)
     }
-    await waitForMap(context, 'osdmap', await context.newestOsdMapEpoch(signal), rest)
+    caps = LEAST_CAPS['getVersion()']
+    const epoch = await context.newestOsdMapEpoch(signal)
+    caps = LEAST_CAPS['watch.osdmap()']
+    await waitForMap(context, 'osdmap', epoch, rest)
   }
-  await calls.withTimeout(name, { signal, timeout }, add, details)
+  await calls.withTimeout(name, { signal, timeout }, add, () => ({
+    mayHaveExecuted: sent,
+    wasSent: sent,
+    hints: { caps }
+  }))
 }
 
 /** Arguments of an `osd blocklist` command. */
-interface BlocklistOptions extends Pick<BlocklistAddOptions, 'expireSeconds' | 'range'> {
-  /** Whether to add the entry or to remove it. Default: `add`. */
-  readonly op?: 'add' | 'rm'
-}
+type BlocklistOptions = Pick<BlocklistAddOptions, 'expireSeconds' | 'range'>
 
 /** The two forms of one blocklist command: `osd blocklist`, and the pre-Pacific `osd blacklist`. */
 interface BlocklistCommands {
@@ -73,26 +75,26 @@ interface BlocklistCommands {
 const MAX_EXPIRE_SECONDS = 0x7fffffff
 
 /**
- * Builds the commands that add or remove a blocklist entry.
+ * Builds the commands that add a blocklist entry.
  * @param addr client address as in an osdmap's blocklist, such as `10.0.0.1:0/3710147553`, with any protocol prefix.
  *   Without a nonce or with nonce 0 it matches all clients on the host.
  * @throws TypeError for an invalid or ambiguous address
  */
 export function blocklistCommands(addr: string, options: BlocklistOptions = {}): BlocklistCommands {
-  const { op = 'add', expireSeconds, range = false } = options
+  const { expireSeconds, range = false } = options
   const clause = {
     addr: range ? formatRange(addr) : formatClientAddr(addr),
-    ...(op === 'add' && expireSeconds !== undefined ? { expire: expiry(expireSeconds) } : {})
+    ...(expireSeconds !== undefined ? { expire: expiry(expireSeconds) } : {})
   }
   const prepare = (command: Exclude<MonCommand, string>): PreparedCommand =>
     prepareCommand({ ...command, ...clause }, undefined)
   if (range) {
-    const command = { prefix: 'osd blocklist', range: 'range', blocklistop: op }
+    const command = { prefix: 'osd blocklist', range: 'range', blocklistop: 'add' }
     return { blocklist: prepare(command), blacklist: undefined }
   }
   return {
-    blocklist: prepare({ prefix: 'osd blocklist', blocklistop: op }),
-    blacklist: prepare({ prefix: 'osd blacklist', blacklistop: op })
+    blocklist: prepare({ prefix: 'osd blocklist', blocklistop: 'add' }),
+    blacklist: prepare({ prefix: 'osd blacklist', blacklistop: 'add' })
   }
 }
 

@@ -3,7 +3,6 @@ import { matchBuiltinSignature } from '@cephwire/commands/internal'
 import * as argparse from '@cephwire/commands/argparse'
 import { Waiters } from '../abort.js'
 import { deferred } from '../deferred.js'
-import { MonTimeoutError } from '../errors.js'
 import { commandRequest, isCommandLine, prepareCommand } from './command.js'
 import { loadDaemons } from './tell.js'
 import type { CommandInput, ResolvedCommand } from '@cephwire/commands/argparse'
@@ -14,8 +13,6 @@ import type { CommandTrace } from './command-trace.js'
 const DESCRIBE: MonCommand = 'get_command_descriptions'
 /** Matches a command line that starts with the word `ceph`, as when it was pasted from a shell. */
 const LEADING_CEPH = /^\s*ceph(\s|$)/
-/** Maximum age of a request for the command descriptions that a new command shares. */
-const MAX_SHARED_AGE_MS = 5000
 
 /**
  * Validates commands and sends them to the monitors or to the manager, in the order of the calls.
@@ -30,10 +27,8 @@ export class CommandRouter {
   #describe: ((given: CommandInput) => ResolvedCommand) | undefined
   /** The session for which those descriptions are valid; undefined if the fetch has failed. */
   #cachedFor: object | undefined
-  /** Aborts the pending requests for the command descriptions, oldest first. The first reply serves all waiting commands. */
-  readonly #fetches: AbortController[] = []
-  /** Clock time until which a new command shares the latest of those requests. */
-  #sharedUntil = -Infinity
+  /** Whether a request for the command descriptions is pending. Its reply serves all waiting commands. */
+  #isFetching = false
   readonly #fetched = new Waiters()
   /**
    * Number of commands that are waiting for the cluster's command descriptions. Later commands queue behind them to
@@ -118,44 +113,32 @@ export class CommandRouter {
    * commands resume in the order of the calls.
    */
   async #untilFetched(options: CommandOptions): Promise<void> {
-    const { requests, monmaps, clock } = this.#context
-    // A request that is old, or that a command has waited for in vain, may never be answered.
-    if (clock.now() >= this.#sharedUntil) void this.#fetch()
-    const shared = this.#fetches.at(-1)
-    try {
-      await requests.waitFor(commandRequest(monmaps.monmap.fsid, DESCRIBE, options), signal =>
-        this.#fetched.next(signal)
-      )
-    } catch (error) {
-      if (error instanceof MonTimeoutError && shared === this.#fetches.at(-1)) this.#sharedUntil = -Infinity
-      throw error
-    }
+    const { requests, monmaps, calls } = this.#context
+    if (!this.#isFetching) void this.#fetch()
+    const request = commandRequest(monmaps.monmap.fsid, DESCRIBE, options)
+    await requests.countDuring(request, () =>
+      calls.withTimeout(request.operation, options, signal => this.#fetched.next(signal))
+    )
   }
 
   async #fetch(): Promise<void> {
-    const { requests, monmaps, keeper, clock } = this.#context
-    const controller = new AbortController()
-    const { signal } = controller
-    // The oldest request stays, since a slow monitor answers it first.
-    for (const replaced of this.#fetches.splice(1, Infinity, controller)) replaced.abort()
-    this.#sharedUntil = clock.now() + MAX_SHARED_AGE_MS
+    const { requests, monmaps, keeper } = this.#context
+    this.#isFetching = true
     try {
       // The request has no timeout, so that one caller that gives up does not fail the others.
-      const request = commandRequest(monmaps.monmap.fsid, DESCRIBE, { signal, timeout: 0 })
+      const request = commandRequest(monmaps.monmap.fsid, DESCRIBE, { timeout: 0 })
       const { output } = await requests.run({ ...request, background: true })
       const { resolveCommand, parseDescriptions } = await deferred(argparse)
       const descriptions = parseDescriptions(output)
       this.#describe = given => resolveCommand(given, descriptions)
       this.#cachedFor = keeper.session
     } catch (error) {
-      if (signal.aborted) return
       this.#cachedFor = undefined
       this.#describe = () => {
         throw error
       }
     }
-    for (const other of this.#fetches.splice(0)) if (other !== controller) other.abort()
-    this.#sharedUntil = -Infinity
+    this.#isFetching = false
     this.#fetched.wake()
   }
 }

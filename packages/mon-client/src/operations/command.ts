@@ -152,8 +152,6 @@ export function commandRequest(
     inputBytes: input?.length ?? 0,
     replyType: MMonCommandAck.type,
     readOnly: isReadOnly(line ?? prefix),
-    // No specific hints, but the presence of this object makes a timeout ping the monitor to find its cause.
-    timeoutHints: {},
     decode: reply => decodeCommandReply(reply, command),
     signal,
     timeout,
@@ -202,10 +200,11 @@ export function commandReplyOf(
     const safeStatus = line === undefined ? status : status.replaceAll(line, () => `${prefix} …`)
     throw new MonCommandError({ code, status: safeStatus, output }, prefix)
   }
-  const text = (): string => new TextDecoder().decode(output)
+  const text = (): string => output.toString()
   const json = <T>(): T => {
     try {
-      return parseCephJson(text()) as T
+      // Unlike text(), TextDecoder drops a byte order mark, which JSON.parse() would reject.
+      return parseCephJson(new TextDecoder().decode(output)) as T
     } catch {
       const { format } = parseObject(sent) as { readonly format?: unknown }
       const wasRequested = format === 'json' || format === 'json-pretty'

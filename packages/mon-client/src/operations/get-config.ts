@@ -1,5 +1,7 @@
-import { parseAuthEntity } from '@cephwire/auth'
+import { parseAuthEntity } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MConfig, MGetConfig } from '@cephwire/messages'
+import { unreachable } from '../daemons/progress.js'
+import { invalidArgument } from '../errors.js'
 import { defaultMonClientOptions } from '../options.js'
 import { Backoff } from '../session/backoff.js'
 import { hunt } from '../session/hunt.js'
@@ -8,6 +10,7 @@ import type { AuthEntity } from '@cephwire/auth'
 import type { ClientContext } from '../context.js'
 import type { MonTarget } from '../session/targets.js'
 import type { BareRequest } from '../requests/request.js'
+import type { TimeoutCause } from '../requests/timeout-cause.js'
 import type { WaitOptions } from '../call-options.js'
 
 type GetConfigContext = Pick<ClientContext, 'config' | 'calls' | 'keeper' | 'monmaps' | 'sessionInit'>
@@ -38,7 +41,7 @@ export async function getConfig(
   { config: local, calls, keeper, monmaps, sessionInit }: GetConfigContext,
   { entity, host, deviceClass, ...options }: GetConfigOptions
 ): Promise<ReadonlyMap<string, string>> {
-  const name = entity === undefined ? sessionInit.credentials.entity : parseAuthEntity(entity)
+  const name = entity === undefined ? sessionInit.credentials.entity : parseEntityOption(entity)
   const request = getConfigRequest(name, host ?? (entity === undefined ? local.host : ''), deviceClass)
   const fetchFrom = async (target: MonTarget, signal: AbortSignal): Promise<ReadonlyMap<string, string>> => {
     const own = await openDedicatedConnection(target, sessionInit, signal)
@@ -48,7 +51,8 @@ export async function getConfig(
   // The weight puts the session's monitor first. It is certain to have the changes that this client has made.
   const targets = (): MonTarget[] =>
     monmaps.addresses.map(target => ({ ...target, priority: 0, weight: target.name === keeper.monitor ? 1 : 0 }))
-  return calls.withTimeout(request.operation, options, signal =>
+  let lastFailure: TimeoutCause | undefined
+  const run = (signal: AbortSignal): Promise<ReadonlyMap<string, string>> =>
     hunt({
       targets,
       open: fetchFrom,
@@ -59,9 +63,18 @@ export async function getConfig(
       clock,
       random: () => 0,
       failFast: true,
+      onAttempt: ({ addr, error }) => (lastFailure = unreachable(addr, error)),
       signal
     })
-  )
+  return calls.withTimeout(request.operation, options, run, () => ({ lastFailure }))
+}
+
+function parseEntityOption(entity: string): AuthEntity {
+  try {
+    return parseAuthEntity(entity)
+  } catch (error) {
+    throw invalidArgument('entity', (error as Error).message)
+  }
 }
 
 /**

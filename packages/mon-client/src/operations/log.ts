@@ -1,7 +1,8 @@
-import { utimeFromMillis } from '@cephwire/codec'
+import { entityTypeName, utimeFromMillis } from '@cephwire/codec'
 import { ClogType, decodeFront, encodeMessage, MLog, MLogAck } from '@cephwire/messages'
-import { invalidArgument, MonCommandError, MonTimeoutError, argumentOutOfRange } from '../errors.js'
-import { commandRequest } from './command.js'
+import { invalidArgument, argumentOutOfRange } from '../errors.js'
+import { LEAST_CAPS } from '../least-caps.js'
+import { logTailOf } from './log-tail.js'
 import type { AuthEntity } from '@cephwire/auth'
 import type { EntityAddrvec, Utime } from '@cephwire/codec'
 import type { LogEntry } from '@cephwire/messages'
@@ -10,11 +11,9 @@ import type { ClientContext } from '../context.js'
 import type { BareRequest } from '../requests/request.js'
 import type { WaitOptions } from '../call-options.js'
 import type { LogLevel } from '../subscriptions/log.js'
+import type { AwaitedEntry, SearchResult } from './log-tail.js'
 
-type LogContext = Pick<
-  ClientContext,
-  'calls' | 'requests' | 'keeper' | 'monmaps' | 'clock' | 'explainer' | 'sessionInit'
->
+type LogContext = Pick<ClientContext, 'calls' | 'requests' | 'keeper' | 'monmaps' | 'clock' | 'sessionInit'>
 
 /** Options of `log()`: level, channel, timeout and signal. */
 export interface ClusterLogOptions extends LogOptions, WaitOptions {}
@@ -23,10 +22,7 @@ export interface ClusterLogOptions extends LogOptions, WaitOptions {}
 const ACK_TIMEOUT_MS = 2000
 /** Interval between two reads of the cluster log. */
 const POLL_INTERVAL_MS = 500
-/** Number of recent cluster log entries that the client searches to confirm that its entry was committed. */
-const SEARCHED_ENTRIES = 500
-/** Minimum number of recent entries that a monitor retains: mon_log_max_summary in Pacific. */
-const MIN_RETAINED_ENTRIES = 50
+const ACK_NOT_NEEDED = new Error('The call no longer waits for the acknowledgement')
 
 /**
  * Writes to the cluster log, and waits until the entry is committed.
@@ -36,87 +32,66 @@ const MIN_RETAINED_ENTRIES = 50
  * missing. Monitors deduplicate resent entries.
  */
 export async function clusterLog(context: LogContext, text: string, options: ClusterLogOptions): Promise<void> {
-  const { calls, requests, keeper, clock, explainer } = context
+  const { calls, requests, keeper, clock } = context
   const { signal, timeout, ...entryOptions } = options
   const { entity } = context.sessionInit.credentials
   const selfAddr = keeper.session?.connection.selfAddr
   const sender = { name: entity, globalId: keeper.globalId, addrs: selfAddr === undefined ? [] : [selfAddr] }
   // Log entries carry the wall-clock time of their sender.
-  const since = Date.now()
-  const request = logRequest(context.monmaps.monmap.fsid, sender, text, utimeFromMillis(since), entryOptions)
-  let seq: bigint | undefined
+  const request = logRequest(context.monmaps.monmap.fsid, sender, text, utimeFromMillis(Date.now()), entryOptions)
+  let onFound!: () => void
+  const found = new Promise<void>(resolve => (onFound = resolve))
+  const rank = `${entityTypeName(entity.type)}.${sender.globalId}`
+  const entry: AwaitedEntry = { channel: entryOptions.channel ?? 'cluster', rank, seq: undefined, onFound }
   const encode: typeof request.encode = tid => {
-    seq = tid
+    entry.seq = tid
     return request.encode(tid)
   }
-  let sent = false
-  const onSent = (): void => void (sent = true)
-  const key = { rank: `client.${sender.globalId}`, seq: () => seq, since, channel: entryOptions.channel ?? 'cluster' }
+  const tail = logTailOf(context)
+  let wasSent = false
+  let wasAcknowledged = false
+  let result: SearchResult | undefined
+  const onSent = (): void => void (wasSent = true)
+
   const write = async (signal: AbortSignal): Promise<void> => {
-    const settled = new AbortController()
-    const both = AbortSignal.any([signal, settled.signal])
-    const acknowledged = requests.run({ ...request, encode, onSent, signal: both, timeout: 0 })
+    const search = tail.add(entry, signal)
+    const ack = requests.run({ ...request, encode, onSent, signal, timeout: 0 }).then(() => (wasAcknowledged = true))
     const waitForAck = (): Promise<boolean> =>
-      Promise.race([acknowledged.then(() => true), clock.sleep(ACK_TIMEOUT_MS, { signal: both }).then(() => false)])
-    try {
-      const wasAcknowledged = await waitForAck()
-      let logged = await isLogged(context, key, both)
-      if (logged === false && !wasAcknowledged) {
-        // After a delay on either side, the monitor may only just have received the entry.
-        await waitForAck()
-        logged = await isLogged(context, key, both)
+      Promise.race([ack, clock.sleep(ACK_TIMEOUT_MS, { signal }).then(() => false)])
+    const wasPrompt = await waitForAck()
+    result = await search()
+    if (result === 'missing' && !wasPrompt) {
+      // After a delay on either side, the monitor may only just have received the entry.
+      await waitForAck()
+      result = await search()
+    }
+    while (result !== 'found') {
+      if (result === 'missing') {
+        if (entry.seq !== undefined && keeper.send(request.encode(entry.seq))) onSent()
+        await clock.sleep(POLL_INTERVAL_MS, { signal })
+      } else {
+        // The log does not show whether the entry was committed, so the acknowledgement has to do.
+        if (await (result === 'denied' ? ack : waitForAck())) return
       }
-      while (logged === false) {
-        if (seq !== undefined && keeper.send(request.encode(seq))) onSent()
-        await clock.sleep(POLL_INTERVAL_MS, { signal: both })
-        logged = await isLogged(context, key, both)
-      }
-      if (logged === undefined) await acknowledged
-    } finally {
-      settled.abort(new MonTimeoutError({ operation: 'log', timeout: 0 }))
-      await Promise.allSettled([acknowledged])
+      result = await search()
     }
   }
-  await calls.withTimeout('log', { signal, timeout }, write, () => ({
-    mayHaveExecuted: sent,
-    ...explainer.explain({ operation: 'log', hints: { caps: 'mon w' }, attempts: Number(sent) })
-  }))
-}
-
-/**
- * Returns whether an entry is in the cluster log. Returns undefined if that is unknown, because the client lacks
- * permission to read the log or the entry may have been trimmed.
- */
-async function isLogged(
-  { requests, monmaps }: LogContext,
-  { rank, seq, since, channel }: EntryKey,
-  signal: AbortSignal
-): Promise<boolean | undefined> {
-  const command = { prefix: 'log last', num: SEARCHED_ENTRIES, level: 'debug', channel, format: 'json' }
-  try {
-    const reply = await requests.run({ ...commandRequest(monmaps.monmap.fsid, command), signal, timeout: 0 })
-    const entries = reply.json<readonly ListedEntry[]>()
-    if (entries.some(entry => entry.rank === rank && BigInt(entry.seq) === seq())) return true
-    return entries.length >= MIN_RETAINED_ENTRIES && Date.parse(entries[0]!.stamp) >= since ? undefined : false
-  } catch (error) {
-    if (error instanceof MonCommandError) return undefined
-    throw error
+  const writeUntilFound = async (signal: AbortSignal): Promise<void> => {
+    const settled = new AbortController()
+    try {
+      await Promise.race([found, write(AbortSignal.any([signal, settled.signal]))])
+    } finally {
+      settled.abort(ACK_NOT_NEEDED)
+      tail.delete(entry)
+    }
   }
-}
-
-interface EntryKey {
-  readonly rank: string
-  /** Returns the entry's sequence number; undefined until the entry is sent. */
-  readonly seq: () => bigint | undefined
-  /** Timestamp of the entry in milliseconds since the epoch. */
-  readonly since: number
-  readonly channel: string
-}
-
-interface ListedEntry {
-  readonly stamp: string
-  readonly rank: string
-  readonly seq: number
+  await calls.withTimeout('log', { signal, timeout }, writeUntilFound, () => {
+    const [toWrite, toRead] = LEAST_CAPS['log()']
+    const caps = result === 'denied' ? [toWrite, toRead] : [toWrite]
+    // Until a search has ended, the entry may well be in the log.
+    const maybeDropped = !wasAcknowledged && (result === 'missing' || result === 'denied')
+    return { mayHaveExecuted: wasSent, wasSent, hints: maybeDropped ? { caps } : {} }
+  })
 }
 
 /** Identity of the client that is recorded as the sender of a log entry. Monitors do not verify it. */
@@ -154,8 +129,7 @@ const CHANNEL = /^[A-Za-z0-9_-]{1,64}$/
  * Creates the MLog request that writes each line of a text as an entry to the cluster log. Needs write caps.
  *
  * A resent entry is logged once: monitors deduplicate against their last 50 entries (mon_log_max_summary) by sender,
- * timestamp and sequence number. They acknowledge only new entries, after the commit. A Tentacle peon logs the entry
- * without acknowledging it.
+ * timestamp and sequence number. clusterLog() explains why the MLogAck cannot be relied on.
  *
  * @param stamp the current time
  * @throws TypeError for an empty text or an invalid channel; RangeError for a text that is too long

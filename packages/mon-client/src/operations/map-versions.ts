@@ -1,7 +1,7 @@
 import { decodeFront, encodeMessage, MMonGetVersion, MMonGetVersionReply } from '@cephwire/messages'
-import { MonSessionError, argumentOutOfRange, sanitize } from '../errors.js'
+import { invalidArgument, MonSessionError, argumentOutOfRange, sanitize } from '../errors.js'
+import { LEAST_CAPS } from '../least-caps.js'
 import { LatestBuffer } from '../subscriptions/buffers.js'
-import { capsOf, needsCaps } from '../subscriptions/caps.js'
 import { feedFor } from '../subscriptions/raw.js'
 import { nextOf } from '../subscriptions/watcher.js'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
@@ -9,7 +9,7 @@ import type { ClientContext } from '../context.js'
 import type { BareRequest } from '../requests/request.js'
 import type { WaitOptions } from '../call-options.js'
 
-type WaitForMapContext = Pick<ClientContext, 'calls' | 'subscriptions' | 'explainer'>
+type WaitForMapContext = Pick<ClientContext, 'calls' | 'subscriptions' | 'capsCheck'>
 
 /** Names of the maps that `getVersion()` accepts. */
 export type VersionedMap = 'monmap' | 'osdmap' | 'mdsmap' | 'fsmap'
@@ -29,7 +29,9 @@ export function versionRequest(map: VersionedMap): BareRequest<MapVersions> {
     encode: tid => encodeGetVersion(map, tid),
     replyType: MMonGetVersionReply.type,
     readOnly: true,
-    timeoutHints: isKnown ? { caps: capsOf(map).caps } : { unknownName: { name: map, known: VERSIONED_MAPS } },
+    timeoutHints: isKnown
+      ? { caps: LEAST_CAPS['getVersion()'] }
+      : { unknownName: { name: map, known: VERSIONED_MAPS } },
     decode: decodeMapVersions
   }
 }
@@ -70,7 +72,7 @@ function handleOf(message: Message): bigint {
   }
 }
 
-/** Maps that MMonGetVersion accepts. Monitors do not reply for any other name, or if the client lacks the caps to read the map. */
+/** Maps that MMonGetVersion accepts. Monitors do not reply for any other name. */
 const VERSIONED_MAPS: readonly VersionedMap[] = ['monmap', 'osdmap', 'mdsmap', 'fsmap']
 
 /** Subscription names of the maps that have an epoch. */
@@ -86,19 +88,24 @@ export type MapName =
 
 /** Waits for a map epoch with a onetime subscription, to which the monitor replies only when that epoch exists. */
 export async function waitForMap(
-  { calls, subscriptions, explainer }: WaitForMapContext,
+  { calls, subscriptions, capsCheck }: WaitForMapContext,
   map: MapName,
   epoch: number,
   options: WaitOptions
 ): Promise<void> {
   if (!Number.isSafeInteger(epoch) || epoch < 0)
     throw argumentOutOfRange('epoch', 'The epoch must be an integer of at least 0')
+  const feed = feedFor(map)
+  if (feed === undefined)
+    throw invalidArgument('map', `Unknown map ${sanitize(map, 128)}: expected a name such as osdmap, mgrmap or fsmap`)
   if ((subscriptions.have(map) ?? -1n) >= BigInt(epoch)) return
   const operation = `${map} of epoch ${epoch}`
   const wait = async (signal: AbortSignal): Promise<void> => {
     const buffer = new LatestBuffer<unknown, true>(() => true)
-    await nextOf(subscriptions.open(map, feedFor(map, undefined), buffer, { start: epoch, onetime: true }), signal)
+    await nextOf(subscriptions.open(map, feed, buffer, { start: epoch, onetime: true }), signal)
   }
-  const hints = { ...(needsCaps(map) && { caps: capsOf(map).caps }), otherwise: 'there is no such epoch yet' }
-  await calls.withTimeout(operation, options, wait, () => explainer.explain({ operation, hints, attempts: 0 }))
+  await calls.withTimeout(operation, options, wait, () => {
+    const caps = subscriptions.have(map) === undefined ? capsCheck.unprovenCaps(map) : []
+    return { hints: { caps, otherwise: 'there is no such epoch yet' } }
+  })
 }

@@ -4,7 +4,6 @@
   librados uses MPoolOp for these, to which monitors return 0 even if they have done nothing. This module uses commands,
   whose replies report more.
 */
-import { randomInt } from 'node:crypto'
 import { Errno } from '@cephwire/codec'
 import { decodeFront, MMonCommandAck } from '@cephwire/messages'
 import { checkString } from '../call-options.js'
@@ -12,10 +11,11 @@ import { invalidArgument, MonCommandError, MonOutcomeUnknownError, argumentOutOf
 import { commandRequest, decodeCommandReply } from './command.js'
 import type { ClientContext } from '../context.js'
 import type { MonCommand } from './command.js'
-import type { BareRequest } from '../requests/request.js'
+import type { BareRequest, TimeoutHints } from '../requests/request.js'
+import type { CallFacts } from '../requests/timeout-cause.js'
 import type { RequestOptions } from '../call-options.js'
 
-export type PoolContext = Pick<ClientContext, 'calls' | 'requests' | 'monmaps' | 'clock' | 'explainer'>
+export type PoolContext = Pick<ClientContext, 'calls' | 'requests' | 'monmaps' | 'clock'>
 
 export interface CreatePoolOptions extends RequestOptions {
   /** Id of the pool's CRUSH rule. Default: the cluster's default rule. */
@@ -70,37 +70,23 @@ interface ListedPool {
   readonly pool_id: number
   readonly pool_name: string
   readonly pool_snaps: readonly { readonly snapid: number; readonly name: string; readonly stamp: string }[]
-  readonly options: { readonly target_size_bytes?: number }
 }
-
-/**
- * Upper bound of the random `target_size_bytes` by which the client recognizes a pool that it has just created. The
- * value is too small to affect the PG autoscaler.
- */
-const MAX_MARKER_BYTES = 2 ** 30
 
 export async function createPool(context: PoolContext, name: string, given: CreatePoolOptions): Promise<PoolOpResult> {
   checkString(name, 'pool name')
   const { crushRule, ...options } = given
   return inSteps(context, 'pool create', options, async steps => {
-    const find = async (): Promise<ListedPool | undefined> =>
-      (await steps.pools()).find(({ pool_name }) => pool_name === name)
-    const exists = (): MonCommandError => steps.refused('EEXIST', `pool '${name}' already exists`)
-    if ((await find()) !== undefined) throw exists()
-    // Clients that create the same pool within a second all get the same reply. A random marker on the pool shows which
-    // one won.
-    const marker = randomInt(1, MAX_MARKER_BYTES)
+    if (name === '') throw steps.refused('EINVAL', 'the pool name is empty')
+    const exists = (await steps.pools()).some(({ pool_name }) => pool_name === name)
+    if (exists) throw steps.refused('EEXIST', `pool '${name}' already exists`)
     const { epoch } = await steps.change({
       prefix: 'osd pool create',
       pool: name,
       pool_type: 'replicated',
-      target_size_bytes: marker,
       // Names with a leading dot are reserved for Ceph's own tools, some of which create their pools through this API.
       yes_i_really_mean_it: true,
       ...(crushRule === undefined ? {} : { rule: await steps.ruleName(crushRule) })
     })
-    if ((await find())?.options.target_size_bytes !== marker) throw exists()
-    await steps.change({ prefix: 'osd pool set', pool: name, var: 'target_size_bytes', val: '0' })
     return { epoch }
   })
 }
@@ -165,23 +151,21 @@ export async function inSteps<T>(
       steps = new Steps(context, operation, { signal, timeout: 0, resend })
       return run(steps)
     },
-    () => {
-      const { attempts = 0, mayHaveExecuted = false } = steps ?? {}
-      return { mayHaveExecuted, ...context.explainer.explain({ operation, hints: {}, attempts }) }
-    }
+    () => steps?.facts ?? {}
   )
 }
 
 /** Sends the requests of one pool operation, and tracks whether the operation may have changed the cluster. */
-class Steps {
+export class Steps {
   readonly #context: PoolContext
   readonly #operation: string
   readonly #options: RequestOptions
   readonly #startedAt: number
   /** Number of transmissions of the current request. */
-  attempts = 0
+  #attempts = 0
+  #hints: TimeoutHints | undefined
   /** Whether a request that modifies the cluster has been sent. */
-  mayHaveExecuted = false
+  #mayHaveExecuted = false
 
   constructor(context: PoolContext, operation: string, options: RequestOptions) {
     this.#context = context
@@ -190,11 +174,16 @@ class Steps {
     this.#startedAt = context.clock.now()
   }
 
+  get facts(): CallFacts {
+    return { hints: this.#hints, wasSent: this.#attempts > 0, mayHaveExecuted: this.#mayHaveExecuted }
+  }
+
   run<T>(request: BareRequest<T>): Promise<T> {
-    this.attempts = 0
+    this.#attempts = 0
+    this.#hints = request.timeoutHints
     const onSent = (): void => {
-      this.attempts++
-      this.mayHaveExecuted ||= request.readOnly !== true
+      this.#attempts++
+      this.#mayHaveExecuted ||= request.readOnly !== true
     }
     return this.#context.requests.run({ ...request, ...this.#options, onSent })
   }
@@ -248,7 +237,7 @@ class Steps {
    * @throws MonOutcomeUnknownError instead of returning true, if `resend` is false
    */
   async mayBeRepeated(): Promise<boolean> {
-    const isRepeated = this.attempts > 1 || (await this.#hasElected())
+    const isRepeated = this.#attempts > 1 || (await this.#hasElected())
     if (isRepeated && this.#options.resend === false) throw new MonOutcomeUnknownError(this.#operation)
     return isRepeated
   }
@@ -258,7 +247,7 @@ class Steps {
     return seconds * 1000 < this.#context.clock.now() - this.#startedAt
   }
 
-  refused(errno: 'EEXIST' | 'ENOENT', status: string): MonCommandError {
+  refused(errno: 'EEXIST' | 'EINVAL' | 'ENOENT', status: string): MonCommandError {
     return new MonCommandError({ code: -Errno[errno], status }, this.#operation)
   }
 }

@@ -5,9 +5,8 @@ import type { OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { BareRequest } from '../requests/request.js'
 import type { WaitOptions } from '../call-options.js'
-import type { TimeoutCause } from '../requests/timeout-cause.js'
 
-type OsdMapsContext = Pick<ClientContext, 'calls' | 'requests' | 'monmaps' | 'explainer'>
+type OsdMapsContext = Pick<ClientContext, 'calls' | 'requests' | 'monmaps'>
 
 export interface GetOsdMapsOptions extends WaitOptions {
   /** Whether to fetch full maps, incrementals, or both. Default: `both`. */
@@ -16,18 +15,19 @@ export interface GetOsdMapsOptions extends WaitOptions {
 
 /** Fetches a range of osdmaps, sending one MMonGetOSDMap after another until the range is complete. */
 export async function getOsdMaps(
-  { calls, requests, monmaps, explainer }: OsdMapsContext,
+  { calls, requests, monmaps }: OsdMapsContext,
   from: number,
   to: number,
   { signal, timeout, ...kind }: GetOsdMapsOptions
 ): Promise<OsdMaps> {
   const collector = new OsdMapsCollector(monmaps.monmap.fsid, { from, to, ...kind })
   const operation = `osdmaps ${from} to ${to}`
+  let wasSent = false
+  const onSent = (): void => void (wasSent = true)
   const collect = async (signal: AbortSignal): Promise<void> => {
-    while ((await requests.run({ ...osdMapsRequest(operation, collector), signal, timeout: 0 })) !== 'done');
+    while ((await requests.run({ ...osdMapsRequest(operation, collector), onSent, signal, timeout: 0 })) !== 'done');
   }
-  const details = (): TimeoutCause | undefined => explainer.explain({ operation, hints: {}, attempts: 1 })
-  await calls.withTimeout(operation, { signal, timeout }, collect, details)
+  await calls.withTimeout(operation, { signal, timeout }, collect, () => ({ wasSent }))
   return collector.result
 }
 

@@ -2,9 +2,10 @@ import { TicketStore } from '@cephwire/auth'
 import { parseEntityAddr } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MPing } from '@cephwire/messages'
 import { withTimeout } from '../abort.js'
+import { unreachable } from '../daemons/progress.js'
 import { FsidMismatchError, MonSessionError, TargetError } from '../errors.js'
 import { isConnectionDrop } from '../session/hunt.js'
-import { connectToMonitor, exchange } from '../session/mon-connection.js'
+import { connectToMonitor, exchange, openConnection } from '../session/mon-connection.js'
 import { addrFor } from '../session/targets.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { MonStatus, PingReply } from '@cephwire/commands/results'
@@ -23,9 +24,9 @@ export async function ping(
   options: WaitOptions
 ): Promise<PingReply> {
   const target = monmaps.find(monitor)
-  return calls.withTimeout(`ping of mon.${target.name}`, options, signal =>
-    pingAddress(target, sessionInit, signal, keeper.tickets)
-  )
+  const name = `mon.${target.name}`
+  const run = (signal: AbortSignal): Promise<PingReply> => pingAddress(target, sessionInit, signal, keeper.tickets)
+  return calls.withTimeout(`ping of ${name}`, options, run, () => ({ known: unreachable(name) }))
 }
 
 /** Pings every monitor in the monmap in parallel, and returns one promise for each. */
@@ -99,8 +100,7 @@ async function pingAny(
 /**
  * Requests one monitor's status on a separate connection. A monitor replies to MPing without a quorum, but on msgr2 the
  * client has to authenticate first, which needs a quorum or valid tickets.
- * @param tickets tickets to authenticate with, which are updated in place. Default: none, so the connection gets its
- *   own global_id.
+ * @param tickets a copy of the client's tickets. Default: none, so the connection gets its own global_id.
  * @throws connection and authentication errors; MonSessionError; the signal's reason
  */
 async function pingAddress(
@@ -109,8 +109,10 @@ async function pingAddress(
   signal: AbortSignal,
   tickets = new TicketStore()
 ): Promise<PingReply> {
-  const method = init.credentials.methods[0]!
-  const { connection } = await connectToMonitor(method, target, init, tickets, signal)
+  const { connection } =
+    target.addr.type === 'legacy'
+      ? await connectToMonitor(init.credentials.methods[0]!, target, init, tickets, signal)
+      : await openConnection(target, init, tickets, signal)
   const own = { connection, messages: connection[Symbol.asyncIterator]() }
   const request = encodeMessage(MPing, { text: '' })
   return parseReply(await exchange(own, request, ({ type }) => type === MPing.type, signal, `mon.${target.name}`))

@@ -13,13 +13,13 @@ import type { RequestOptions } from '../call-options.js'
  * The pool operations of librados. They reject as `command()` does, for example with EPERM or EACCES without write caps
  * and with ENOENT for a missing pool. A pool is specified by name or id, and a string is always a name.
  *
- * If several clients create the same pool or snapshot concurrently, one succeeds and the others get EEXIST. A request
+ * If several clients create the same snapshot concurrently, one succeeds and the others get EEXIST. A request
  * is resent after a lost session, and still succeeds if its first transmission was executed.
  */
 export interface PoolOps {
   /**
-   * Creates a replicated pool with the cluster's defaults. Until the call settles, the pool has a small random
-   * `target_size_bytes`. Implements `rados_pool_create()`.
+   * Creates a replicated pool with the cluster's defaults. Concurrent creations of the same pool may all
+   * succeed, as in librados. Implements `rados_pool_create()`.
    * @throws MonCommandError with EEXIST for a name in use, ENOENT for an unknown CRUSH rule, EINVAL for an empty name
    */
   create(name: string, options?: CreatePoolOptions): Promise<PoolOpResult>

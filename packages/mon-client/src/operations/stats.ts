@@ -9,11 +9,12 @@ import {
   MStatfsReply
 } from '@cephwire/messages'
 import { invalidArgument, MonCommandError } from '../errors.js'
+import { LEAST_CAPS } from '../least-caps.js'
 import { commandRequest } from './command.js'
 import { inSteps, nameOrId } from './named-pools.js'
 import type { PoolStat } from '@cephwire/maps'
 import type { Message } from '@cephwire/messenger'
-import type { PoolContext, PoolRef } from './named-pools.js'
+import type { PoolContext, PoolRef, Steps } from './named-pools.js'
 import type { BareRequest } from '../requests/request.js'
 import type { RequestOptions } from '../call-options.js'
 
@@ -59,7 +60,10 @@ export function statfsRequest(fsid: string, pool?: number | bigint): BareRequest
     }),
     replyType: MStatfsReply.type,
     readOnly: true,
-    timeoutHints: { caps: 'mon r', ...(pool === undefined ? {} : { otherwise: `there is no pool ${pool}` }) },
+    timeoutHints: {
+      caps: LEAST_CAPS['statfs()'],
+      ...(pool === undefined ? {} : { otherwise: `there is no pool ${pool}` })
+    },
     decode: decodeClusterStats
   }
 }
@@ -127,7 +131,7 @@ export function poolStatsRequest(fsid: string, pools: readonly string[]): BareRe
     encode: tid => ({ tid, ...encodeMessage(MGetPoolStats, { version: 0n, fsid, pools }) }),
     replyType: MGetPoolStatsReply.type,
     readOnly: true,
-    timeoutHints: { caps: 'mon r' },
+    timeoutHints: { caps: LEAST_CAPS['getPoolStats(names)'] },
     decode: decodePoolStats
   }
 }
@@ -140,8 +144,8 @@ export function poolStats(
 ): Promise<ReadonlyMap<string, PoolStats>> {
   if (!Array.isArray(pools)) throw invalidArgument('pools', 'The pools must be an array of names or ids')
   const refs = pools.map((pool: PoolRef) => nameOrId(context, pool))
-  if (refs.every(ref => typeof ref === 'string')) return statsByName(context, refs, options)
   return inSteps(context, 'statistics of pools', options, async steps => {
+    if (refs.every(ref => typeof ref === 'string')) return statsByName(steps, context.monmaps.monmap.fsid, refs)
     const listed = await steps.pools()
     const names = listed
       .filter(pool => refs.includes(pool.pool_id) || refs.includes(pool.pool_name))
@@ -160,14 +164,13 @@ function withUnreported(
 }
 
 async function statsByName(
-  { requests, monmaps }: PoolContext,
-  pools: readonly string[],
-  options: RequestOptions
+  steps: Steps,
+  fsid: string,
+  pools: readonly string[]
 ): Promise<ReadonlyMap<string, PoolStats>> {
-  const { fsid } = monmaps.monmap
-  const reported = await requests.run(Object.assign({}, options, poolStatsRequest(fsid, pools)))
+  const reported = await steps.run(poolStatsRequest(fsid, pools))
   if (pools.every(name => reported.has(name))) return reported
-  const existing = await poolNames(requests, fsid, options)
+  const existing = await poolNames(steps, fsid)
   return withUnreported(
     reported,
     pools.filter(name => existing.includes(name))
@@ -175,10 +178,10 @@ async function statsByName(
 }
 
 /** Returns the names of all pools, or an empty list if the client may not list them. */
-async function poolNames(requests: PoolContext['requests'], fsid: string, options: RequestOptions): Promise<string[]> {
+async function poolNames(steps: Steps, fsid: string): Promise<string[]> {
   const command = { prefix: 'osd pool ls', format: 'json' }
   try {
-    const reply = await requests.run(commandRequest(fsid, command, options))
+    const reply = await steps.run(commandRequest(fsid, command))
     return reply.json<string[]>()
   } catch (error) {
     if (error instanceof MonCommandError) return []

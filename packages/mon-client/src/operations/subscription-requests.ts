@@ -27,7 +27,7 @@ const CAPS_CHECK_TIMEOUT_MS = 10_000
 /** Runs the command that tests the caps for a subscription. */
 export function runCapsCheck({ requests, monmaps }: Client, command: Exclude<MonCommand, string>): Promise<unknown> {
   const request = commandRequest(monmaps.monmap.fsid, { ...command, format: 'json' })
-  return requests.run({ ...request, timeoutHints: undefined, timeout: CAPS_CHECK_TIMEOUT_MS, resend: false })
+  return requests.run({ ...request, timeout: CAPS_CHECK_TIMEOUT_MS, resend: false })
 }
 
 export function createDedicatedSessions(client: Client, openSession = openMonSession): DedicatedSessions {
@@ -44,7 +44,7 @@ export function createDedicatedSessions(client: Client, openSession = openMonSes
         return version
       }
       const request = commandRequest(client.monmaps.monmap.fsid, command, { signal, timeout: 0 })
-      const handling = { readOnly: true, timeoutHints: undefined, background: true }
+      const handling = { readOnly: true, background: true }
       return client.requests.run({ ...request, ...handling, decode })
     },
     async open(signal) {

@@ -1,6 +1,7 @@
 import { isReadOnly } from '@cephwire/commands/internal'
 import { decodeFront, MCommandReply } from '@cephwire/messages'
 import { withTimeout } from '../abort.js'
+import { DaemonProgress, unreachable } from '../daemons/progress.js'
 import { parseTellTarget } from './tell-target.js'
 import { isTransient, MonOutcomeUnknownError } from '../errors.js'
 import { exchange, openDedicatedConnection } from '../session/mon-connection.js'
@@ -32,15 +33,13 @@ export async function tell(
   if (parsed.id === '') return requests.run(commandRequest(fsid, cmd, options))
   const target = monmaps.find(parsed.id)
   const command = prepareCommand(cmd, input)
-  // Connection attempts have their own timeout and retry limit.
-  const deadline = options.waitForReply === true ? { ...options, timeout: 0 } : options
-  let isSent = false
-  const sent = (): void => void (isSent = true)
+  const progress = new DaemonProgress()
   return calls.withTimeout(
     `tell mon.${target.name} ${command.prefix}`,
-    deadline,
-    signal => tellMonitor(target, sessionInit, { command, input, fsid, resend, sent }, signal),
-    () => ({ mayHaveExecuted: isSent && !isReadOnly(command.line ?? command.prefix) })
+    options,
+    signal => tellMonitor(target, sessionInit, { command, input, fsid, resend, progress }, signal),
+    () => progress.monitorFacts(),
+    () => options.waitForReply === true && progress.extendsTimeout()
   )
 }
 
@@ -51,8 +50,7 @@ export interface Tell {
   readonly fsid: string
   /** Whether to resend the command if the connection is lost before the reply. Default: true. */
   readonly resend?: boolean | undefined
-  /** Called when the command is written to a connection. */
-  readonly sent?: () => void
+  readonly progress: DaemonProgress
   /** Number of retries after the first attempt. Default: 2, as Ceph's mon_client_directed_command_retry. */
   readonly retries?: number
   /** Interval between attempts, and the timeout of each step of the first handshake, in milliseconds. Default: 3000. */
@@ -72,8 +70,8 @@ const TIMEOUT_BACKOFF = 1.5
 /**
  * Sends a command to one monitor on a separate connection, like `ceph tell mon.a mon_status`. The monitor must be in
  * the quorum to authenticate a new client. Needs the caps `mon 'allow *'`.
- * @throws MonCommandError if the command fails; MonOutcomeUnknownError with `resend: false`; AuthError; the error of
- *   the last attempt; the signal's reason
+ * @throws MonCommandError if the command fails; MonOutcomeUnknownError if it was sent and is not sent again;
+ *   AuthError; the error of the last attempt; the signal's reason
  */
 export async function tellMonitor(
   target: MonTarget,
@@ -82,16 +80,20 @@ export async function tellMonitor(
   signal: AbortSignal,
   open: OpenOwnConnection = openDedicatedConnection
 ): Promise<CommandReply> {
-  const { retries = RETRIES, interval = RETRY_INTERVAL_MS } = tell
+  const { retries = RETRIES, interval = RETRY_INTERVAL_MS, command, resend, progress } = tell
+  progress.daemon = `mon.${target.name}`
   for (let left = retries; ; left--) {
     const started = init.clock.now()
     const stepTimeout = interval * TIMEOUT_BACKOFF ** (retries - left)
-    try {
-      return await attempt(target, init, { ...tell, stepTimeout }, signal, open)
-    } catch (error) {
+    const reply = await attempt(target, init, { ...tell, stepTimeout }, signal, open).catch((cause: unknown) => {
       signal.throwIfAborted()
-      if (left <= 0 || !isTransient(error)) throw error
-    }
+      const forbidsResend = resend === false && progress.stage === 'sent'
+      progress.failed(cause)
+      if (left > 0 && isTransient(cause) && !forbidsResend) return undefined
+      if (!forbidsResend && !progress.mayHaveExecuted) throw cause
+      throw new MonOutcomeUnknownError(`tell ${progress.daemon} ${command.prefix}`, { cause })
+    })
+    if (reply !== undefined) return commandReplyOf(decodeFront(MCommandReply, reply), reply.data, command)
     await init.clock.sleep(started + interval - init.clock.now(), { signal })
   }
 }
@@ -102,18 +104,19 @@ async function attempt(
   tell: Tell & { readonly stepTimeout: number },
   signal: AbortSignal,
   open: OpenOwnConnection
-): Promise<CommandReply> {
-  const { prefix } = tell.command
-  const deadline = { timeout: tell.stepTimeout, signal }
-  const own = await withTimeout(`connect to mon.${target.name}`, deadline, init.clock, (signal, restartTimer) =>
-    open(target, { ...init, onPhase: restartTimer }, signal)
+): Promise<Message> {
+  const { command, progress } = tell
+  progress.stage = 'connecting'
+  const own = await withTimeout(
+    `connect to ${progress.daemon}`,
+    { timeout: tell.stepTimeout, signal },
+    init.clock,
+    (signal, restartTimer) => open(target, { ...init, onPhase: restartTimer }, signal),
+    () => unreachable(progress.daemon)
   )
-  tell.sent?.()
-  const request = { ...encodeTell(tell.fsid, tell.command, tell.input), tid: TID }
-  const reply = await exchange(own, request, isReply, signal).catch((cause: unknown) => {
-    throw tell.resend === false ? new MonOutcomeUnknownError(`tell mon.${target.name} ${prefix}`, { cause }) : cause
-  })
-  return commandReplyOf(decodeFront(MCommandReply, reply), reply.data, tell.command)
+  progress.stage = 'sent'
+  progress.mayHaveExecuted = !isReadOnly(command.line ?? command.prefix)
+  return exchange(own, { ...encodeTell(tell.fsid, command, tell.input), tid: TID }, isReply, signal)
 }
 
 const isReply = ({ type, tid }: Message): boolean => type === MCommandReply.type && (tid === TID || tid === 0n)

@@ -56,7 +56,7 @@ export interface MonWatch {
   monmap(options?: WatchOptions): WatchIterator<MonMapUpdate>
   /**
    * Yields the latest osdmap with the changes since the previous update. The client applies incrementals, and requests
-   * a full map if one is missing or corrupt. Needs the caps `osd r`.
+   * a full map if one is missing or corrupt. With a `start` in the past, it begins with the latest map. Needs the caps `osd r`.
    */
   osdmap(options?: WatchOptions): WatchIterator<OsdMapUpdate>
   /**
@@ -109,6 +109,8 @@ export interface MonWatch {
 }
 
 const MAX_WAITING_ENTRIES = 10_000
+/** The largest version that MMonSubscribe can carry. */
+const MAX_VERSION = 2n ** 64n - 1n
 
 const unversionedOptions = { onetime: 'boolean', signal: 'signal', background: 'boolean' } as const
 const watchOptions = { ...unversionedOptions, start: 'integer' } as const satisfies OptionKinds<WatchOptions>
@@ -138,6 +140,7 @@ export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): M
     options: Options | undefined
   ): Partial<Options> & ReaderOptions => {
     const copy: Partial<Options> = readOptions(options, optionKinds[method], `mon.watch.${method}`) ?? {}
+    if ((copy.start ?? 0) > MAX_VERSION) throw argumentOutOfRange('start', `start must be at most ${MAX_VERSION}`)
     return Object.assign(copy, {
       hold: copy.background === true ? undefined : hold
     })
@@ -169,7 +172,7 @@ export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): M
       return subscriptions.open('monmap', maps.monMapFeed, buffer, checked('monmap', options))
     },
     osdmap: options =>
-      decoded('osdmap', maps.osdMapFeed, new OsdMapBuffer(0), all => all.osdmap(), checked('osdmap', options)),
+      decoded('osdmap', maps.osdMapFeed, new OsdMapBuffer(), all => all.osdmap(), checked('osdmap', options)),
     mgrmap: options => newest('mgrmap', maps.mgrMapFeed, all => all.mgrmap(), checked('mgrmap', options)),
     fsmap: options => newest('fsmap', maps.fsMapFeed, all => all.fsmap(), checked('fsmap', options)),
     fsmapUser: options =>

@@ -17,10 +17,7 @@ export interface Request<T> extends RequestOptions {
   readonly replyType: number
   /** Whether the request changes nothing in the cluster, so that a late copy does no harm. */
   readonly readOnly?: boolean
-  /**
-   * Possible causes of a timeout, to report in the MonTimeoutError. If undefined, the client does not ping the monitor
-   * to diagnose a timeout.
-   */
+  /** Possible causes of a timeout, to report in the MonTimeoutError. */
   readonly timeoutHints?: TimeoutHints | undefined
   /**
    * Returns whether a message of `replyType` is the reply to this request. Needed only for replies that carry no tid.
@@ -53,8 +50,6 @@ export interface PendingRequest {
   sentAt: number | undefined
   /** Number of transmissions on all sessions. */
   attempts: number
-  /** Number of sessions that ended shortly after this request was sent, while it was the only request in flight. */
-  sessionsEnded: number
 }
 
 /** Returns whether a request that changes the cluster has been sent at least once. */
@@ -67,8 +62,8 @@ export const isChangeInFlight = ({ sentAt, request }: PendingRequest): boolean =
 
 /** Conditions under which monitors drop a request without a reply. They explain a timeout. */
 export interface TimeoutHints {
-  /** Caps that the request requires, such as `mon r`. */
-  readonly caps?: string
+  /** Caps that the call requires, from least-caps.ts, without those that an earlier reply has proved. */
+  readonly caps?: readonly string[]
   /** Text of another possible cause of the timeout, such as `there is no pool 9`. */
   readonly otherwise?: string
   /** A name in the request that monitors do not recognize, and the valid names. */

@@ -4,32 +4,19 @@
 
   - A change waits while the monitor is in doubt (session/liveness.ts).
   - Backpressure, while the daemon reads more slowly than requests are made.
-  - Poison request isolation. A monitor drops the session of a client that sends a request it cannot decode, and the replies in
-    flight are lost with the session. Resending everything would drop each new session too, so each suspect is sent alone, until
-    a lost session can be attributed to it.
+  - After two sessions in a row have ended without any reply, the oldest request is sent alone. On a lossy link, a session rarely
+    survives the resending of all requests, but it often survives one, and so the client makes progress. With Ceph's injected socket
+    failures, the slowest of 600 commands took 3 s with this rule, and 11 s without it.
 */
 import { setTimer } from '@cephwire/internal'
-import { FrameTooLargeError } from '@cephwire/messenger'
 import type { PendingMap } from '@cephwire/internal'
 import type { Clock } from '@cephwire/messenger'
 import type { PendingRequest } from './request.js'
 
-/** Time within which a monitor drops the session after it has received a poison request. */
-const DROP_WINDOW_MS = 250
-/** The same for a session that has delivered replies. They rule out a monitor without a quorum, which also drops sessions. */
-const DROP_WINDOW_AFTER_REPLY_MS = 3000
-/** Number of consecutive sessions lost without any reply after which the oldest pending request is a suspect. */
+/** Number of consecutive sessions lost without any reply after which the oldest request is sent alone. */
 const MAX_SILENT_SESSIONS = 2
-/** Number of lost sessions that may be blamed on one request before that request is rejected instead of resent. */
-export const MAX_SESSIONS_ENDED = 4
-/** The same on an unstable network, where a few sessions in a row are lost by chance. */
-const MAX_SESSIONS_ENDED_IF_UNSTABLE = 8
-
-interface SessionLoss {
-  readonly hadReply: boolean
-  readonly wasLeft: boolean
-  readonly isNetworkUnstable: boolean
-}
+/** Maximum time for which the other requests wait for the reply to that request. */
+const HEAD_START_MS = 250
 
 type RequestTable = Pick<PendingMap<bigint, PendingRequest>, 'has' | 'values'>
 
@@ -54,10 +41,8 @@ export class SendQueue {
   #held: PendingRequest | undefined
   /** Number of consecutive sessions that ended with requests in flight and without a reply. */
   #silentSessions = 0
-  #suspectsOldest = false
-  /** Whether the request sent last is a suspect, for which later requests wait. */
-  #lastWasSuspect = false
-  #lastSentAt = 0
+  /** Clock time until which only one request may be in flight; -Infinity once that request has ended. */
+  #aloneUntil = -Infinity
 
   constructor(table: RequestTable, clock: Clock, sender: Sender) {
     this.#table = table
@@ -65,17 +50,13 @@ export class SendQueue {
     this.#sender = sender
   }
 
-  /**
-   * Sends a request, unless it has to wait. A suspect waits for earlier requests, and later requests wait for it: until the
-   * replies have arrived, or for the time that a monitor needs to drop the session.
-   */
+  /** Sends a request, unless it has to wait. */
   push(pending: PendingRequest): void {
     if (this.#pause !== undefined) return
     const drained = this.#sender.drain()
     if (drained !== undefined) return this.#pauseUntil(drained)
-    const isSuspect = this.#suspectsOldest || pending.sessionsEnded > 0
-    if ((isSuspect || this.#lastWasSuspect) && this.#inFlight > 0) {
-      const wait = this.#lastSentAt + DROP_WINDOW_MS - this.#clock.now()
+    if (this.#aloneUntil > -Infinity && this.#inFlight > 0) {
+      const wait = this.#aloneUntil - this.#clock.now()
       if (wait > 0) return this.#pauseFor(wait)
     }
     if (pending.request.readOnly !== true) this.#pause = this.#sender.holdChange(() => this.#flush())
@@ -83,12 +64,8 @@ export class SendQueue {
       this.#held = pending
       return
     }
-    this.#suspectsOldest = false
-    this.#lastWasSuspect = isSuspect
     this.#sender.send(pending)
-    if (pending.sentAt === undefined) return
-    this.#inFlight++
-    this.#lastSentAt = pending.sentAt
+    if (pending.sentAt !== undefined) this.#inFlight++
   }
 
   /** Records that a request has left the table with its reply. */
@@ -106,40 +83,21 @@ export class SendQueue {
   #remove(pending: PendingRequest): boolean {
     if (pending.sentAt === undefined) return pending === this.#held
     this.#inFlight--
+    this.#aloneUntil = -Infinity
     return this.#inFlight === 0 && this.#pause !== undefined && this.#held === undefined
   }
 
-  /** Sends all requests on a new session. If connections dropped during the hunt, the network is to blame for the lost sessions. */
-  sessionOpened({ hadConnectionFaults }: { readonly hadConnectionFaults: boolean }): void {
-    const all = [...this.#table.values()]
-    if (hadConnectionFaults) for (const pending of all) pending.sessionsEnded = 0
-    this.#suspectsOldest = all.length > 0 && this.#silentSessions >= MAX_SILENT_SESSIONS
-    this.#lastWasSuspect = false
+  /** Sends all requests on a new session. */
+  sessionOpened(): void {
+    this.#aloneUntil = this.#silentSessions >= MAX_SILENT_SESSIONS ? this.#clock.now() + HEAD_START_MS : -Infinity
     this.#inFlight = 0
     this.#flush()
   }
 
-  /**
-   * Records a lost session, and returns the poison requests, which must not be resent: one that is blamed for
-   * too many lost sessions, or whose reply exceeds the frame size limit. No request is blamed for a session
-   * that the client has left.
-   */
-  sessionLost(cause: unknown, { hadReply, wasLeft, isNetworkUnstable }: SessionLoss): readonly PendingRequest[] {
+  sessionLost({ hadReply }: { readonly hadReply: boolean }): void {
     this.stop()
-    this.#suspectsOldest = false
-    this.#lastWasSuspect = false
-    if (wasLeft) return []
-    const inFlight = [...this.#table.values()].filter(({ sentAt }) => sentAt !== undefined)
-    const poison = cause instanceof FrameTooLargeError ? inFlight.filter(pending => isReplyTo(pending, cause)) : []
-    // A background request is the client's own, which every monitor can decode.
-    const alone = inFlight.length === 1 && inFlight[0]!.request.background !== true ? inFlight[0] : undefined
-    const dropWindow = hadReply ? DROP_WINDOW_AFTER_REPLY_MS : DROP_WINDOW_MS
-    const isBlamed = alone !== undefined && this.#clock.now() - alone.sentAt! <= dropWindow
-    const limit = isNetworkUnstable ? MAX_SESSIONS_ENDED_IF_UNSTABLE : MAX_SESSIONS_ENDED
-    if (isBlamed && ++alone.sessionsEnded >= limit) poison.push(alone)
-    const wasSilent = !hadReply && inFlight.length > 0 && poison.length === 0
-    this.#silentSessions = wasSilent ? this.#silentSessions + 1 : 0
-    return poison
+    this.#aloneUntil = -Infinity
+    this.#silentSessions = !hadReply && this.#inFlight > 0 ? this.#silentSessions + 1 : 0
   }
 
   /** Cancels the pause without sending anything. */
@@ -170,7 +128,3 @@ export class SendQueue {
     void drained.then(() => (this.#pause === pause ? this.#flush() : undefined))
   }
 }
-
-/** Returns whether an oversized message was the reply to a request. Some replies have no tid. */
-const isReplyTo = ({ tid, request }: PendingRequest, message: FrameTooLargeError): boolean =>
-  request.isReply === undefined ? message.tid === tid : message.messageType === request.replyType

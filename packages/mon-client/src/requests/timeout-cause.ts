@@ -4,12 +4,18 @@ import { PACKETS_LOST, isHalfAuthenticated, isAuthRejection } from '../session/h
 import type { MonHuntAttempt, MonTimeoutReason } from '../errors.js'
 import type { TimeoutHints } from './request.js'
 
-/** The details of a timed-out request that help to explain the timeout. */
-export interface RequestFacts {
-  readonly operation: string
-  readonly hints: TimeoutHints
-  /** Number of times that the request was sent. */
-  readonly attempts: number
+/** The state of a call when it times out. */
+export interface CallFacts {
+  /** The cause, if the call knows it without asking the monitors, as when it waits for another daemon. */
+  readonly known?: TimeoutCause | undefined
+  /** The last failure of the call's own connection. It is the cause unless the monitors are seen to be in trouble. */
+  readonly lastFailure?: TimeoutCause | undefined
+  /** Guesses, which are reported only if nothing was seen to fail. */
+  readonly hints?: TimeoutHints | undefined
+  /** Whether the request for which the call waits has been sent to a monitor. */
+  readonly wasSent?: boolean
+  /** Whether a request that changes something has been sent. */
+  readonly mayHaveExecuted?: boolean
 }
 
 /** The name and state that a monitor reports in `mon_status`. */
@@ -45,8 +51,8 @@ export interface TimeoutCause {
 export interface TimeoutExplainer {
   /** Starts collecting evidence. Called shortly before a request's deadline. */
   ping(): void
-  /** Returns the most likely cause of a request's timeout, or undefined if there is no evidence. */
-  explain(facts: RequestFacts): TimeoutCause | undefined
+  /** Handles the expiry of a call's timeout. Returns the most likely cause, or undefined if there is no evidence. */
+  timedOut(facts: CallFacts, timeout: number): TimeoutCause | undefined
 }
 
 /** The state of the client's session at the time of a timeout. */
@@ -59,16 +65,15 @@ export interface SessionState {
   readonly pingResult: PingResult | undefined
 }
 
-/** Returns the most likely cause of a request's timeout, or undefined if there is no evidence. */
+/** Returns the most likely cause of a timeout, or undefined if there is no evidence. Observations come before guesses. */
 export function explainTimeout(
-  request: RequestFacts,
+  { known, lastFailure, hints = {}, wasSent = false }: CallFacts,
   { monitor, attempts, pingResult }: SessionState
 ): TimeoutCause | undefined {
-  if (monitor === undefined) return explainHunt(attempts, pingResult, { wasSent: request.attempts > 0 })
-  return (
-    (pingResult === undefined ? undefined : explainMonitor(monitor, pingResult)) ??
-    explainRequest(request, pingResult, monitor)
-  )
+  if (known !== undefined) return known
+  if (monitor === undefined) return explainHunt(attempts, pingResult, { wasSent })
+  const monitorTrouble = pingResult && explainMonitor(monitor, pingResult)
+  return monitorTrouble ?? lastFailure ?? explainRequest(hints, pingResult, monitor)
 }
 
 function explainHunt(
@@ -123,7 +128,7 @@ function explainMonitor(monitor: string, { status }: PingResult): TimeoutCause |
 }
 
 function explainRequest(
-  { hints }: RequestFacts,
+  hints: TimeoutHints,
   pingResult: PingResult | undefined,
   monitor: string
 ): TimeoutCause | undefined {
@@ -131,15 +136,16 @@ function explainRequest(
     const { name, known } = hints.unknownName
     return { reason: 'unknown-name', hint: `monitors do not recognize ${name}, valid names are ${known.join(', ')}` }
   }
-  if (hints.caps !== undefined) {
+  // Silence says something about the request only if the monitor has a quorum and replies to a ping.
+  if (pingResult === undefined) return undefined
+  if (hints.caps !== undefined && hints.caps.length > 0) {
     const otherwise = hints.otherwise === undefined ? '' : `, or ${hints.otherwise}`
     return {
       reason: 'caps',
-      hint: `monitors do not reply to a client without the caps "${hints.caps}"${otherwise}`
+      hint: `monitors do not reply to a client without the caps "${hints.caps.join(', ')}"${otherwise}`
     }
   }
   if (hints.otherwise !== undefined) return { reason: 'slow', hint: hints.otherwise }
-  if (pingResult === undefined) return undefined
   return {
     reason: 'slow',
     hint: `mon.${monitor} is in the quorum and replies to a ping: the request may need more time`

@@ -1,11 +1,12 @@
 import { decodeFront, encodeMessage, MPing } from '@cephwire/messages'
 import { MonClientClosedError, MonSessionError } from '../errors.js'
 import { explainTimeout, isInQuorum } from './timeout-cause.js'
+import { PING_LEAD_MS } from './timers.js'
 import type { Clock, Message } from '@cephwire/messenger'
 import type { SessionKeeper } from '../session/keeper.js'
-import type { PingResult, MonStatus, RequestFacts, TimeoutCause, TimeoutExplainer } from './timeout-cause.js'
+import type { CallFacts, MonStatus, PingResult, TimeoutCause, TimeoutExplainer } from './timeout-cause.js'
 
-type PingSession = Pick<SessionKeeper, 'send' | 'monitor' | 'attempts'>
+type PingSession = Pick<SessionKeeper, 'send' | 'monitor' | 'attempts' | 'stalled'>
 
 /** Dependencies of a TimeoutPing. */
 interface TimeoutPingInit {
@@ -18,6 +19,8 @@ interface TimeoutPingInit {
 const PING_TIMEOUT_MS = 1000
 /** Minimum interval between pings. Requests whose deadlines are closer together share one ping. */
 const MIN_PING_INTERVAL_MS = 500
+/** Minimum age of an unanswered ping that counts as evidence. A very short timeout ends before a healthy monitor can reply. */
+const MIN_SILENCE_MS = 400
 /** Time for which the result of a ping stays valid. */
 const RESULT_TTL_MS = 2 * PING_TIMEOUT_MS
 
@@ -32,7 +35,9 @@ export class TimeoutPing implements TimeoutExplainer {
   /** Whether the monitor of the current session has been pinged. */
   #pingedSession = false
   #pingedAt = -Infinity
-  /** Clock time of the last status reply from the session's monitor. */
+  /** Clock time of the first ping on the session since the last reply; Infinity if there is none. */
+  #unansweredSince = Infinity
+  /** Clock time at which `#status` arrived. */
   #seenAt = -Infinity
   #pinging: AbortController | undefined
 
@@ -41,17 +46,23 @@ export class TimeoutPing implements TimeoutExplainer {
     this.#init = init
   }
 
-  /** Returns the most likely cause of a request's timeout, or undefined if there is no evidence. */
-  explain(facts: RequestFacts): TimeoutCause | undefined {
+  /** Returns the cause of a timeout. Makes the client leave a monitor that has had the full time for the ping, and has not replied. */
+  timedOut(facts: CallFacts, timeout: number): TimeoutCause | undefined {
     const { monitor, attempts } = this.#session
-    return explainTimeout(facts, { monitor, attempts, pingResult: this.pingResult })
+    const cause = explainTimeout(facts, { monitor, attempts, pingResult: this.pingResult })
+    if (cause?.reason === 'stalled' && timeout >= 2 * PING_LEAD_MS) this.#session.stalled()
+    return cause
   }
 
-  /** Result of the latest ping; undefined if there is no recent one. */
+  /** Result of the recent pings; undefined if they show nothing. A reply stays valid while a later ping is on its way. */
   get pingResult(): PingResult | undefined {
-    if (!this.#pingedSession && this.#status === undefined) return undefined
-    if (this.#init.clock.now() - this.#pingedAt > RESULT_TTL_MS) return undefined
-    return { status: this.#status }
+    const now = this.#init.clock.now()
+    if (now - this.#pingedAt > RESULT_TTL_MS) return undefined
+    const status = now - this.#seenAt > RESULT_TTL_MS ? undefined : this.#status
+    // That some monitor has a quorum says nothing about a session that has opened since.
+    if (!this.#pingedSession) return status === undefined || isInQuorum(status) ? undefined : { status }
+    const isSilent = now - this.#unansweredSince >= (status === undefined ? MIN_SILENCE_MS : PING_TIMEOUT_MS)
+    return isSilent ? { status: undefined } : status && { status }
   }
 
   /**
@@ -61,8 +72,13 @@ export class TimeoutPing implements TimeoutExplainer {
   sessionEnded(): void {
     const isPinging = this.#pingedSession && this.#init.clock.now() - this.#pingedAt < PING_TIMEOUT_MS
     this.#pingedSession = false
+    this.#unansweredSince = Infinity
+    this.#discardStatusInQuorum()
+    if (isPinging && this.pingResult === undefined) void this.#pingAll()
+  }
+
+  #discardStatusInQuorum(): void {
     if (this.#status !== undefined && isInQuorum(this.#status)) this.#status = undefined
-    if (isPinging && this.#status === undefined) void this.#pingAll()
   }
 
   /** Aborts the pings in flight when the client shuts down. */
@@ -75,9 +91,8 @@ export class TimeoutPing implements TimeoutExplainer {
     if (now - this.#pingedAt <= MIN_PING_INTERVAL_MS) return
     this.#pingedAt = now
     this.#pingedSession = this.#session.send(encodeMessage(MPing, { text: '' }))
-    // Keep a recent status for deadlines that expire before the next reply.
-    if (!this.#pingedSession || now - this.#seenAt > PING_TIMEOUT_MS) this.#status = undefined
-    if (!this.#pingedSession) void this.#pingAll()
+    if (this.#pingedSession) this.#unansweredSince = Math.min(this.#unansweredSince, now)
+    else void this.#pingAll()
   }
 
   /** Records the monitor's reply to a ping. Returns false if the message is not such a reply. */
@@ -85,15 +100,18 @@ export class TimeoutPing implements TimeoutExplainer {
     if (message.type !== MPing.type || !this.#pingedSession) return false
     this.#status = statusOf(JSON.parse(decodeFront(MPing, message).text))
     this.#seenAt = this.#init.clock.now()
+    this.#unansweredSince = Infinity
     return true
   }
 
   /** Records a ping reply. The status of a monitor in the quorum takes precedence over any other. */
   #record(reply: unknown): void {
     if (this.#status === undefined || !isInQuorum(this.#status)) this.#status = statusOf(reply)
+    this.#seenAt = this.#init.clock.now()
   }
 
   async #pingAll(): Promise<void> {
+    this.#discardStatusInQuorum()
     this.#pinging?.abort(new MonSessionError('Superseded by a newer ping'))
     this.#pinging = new AbortController()
     const replies = this.#init.pingAll(PING_TIMEOUT_MS, this.#pinging.signal)

@@ -40,11 +40,11 @@ export class RequestTimers {
 
   /** Starts the deadline of a new request. */
   registered(pending: PendingRequest): void {
-    const { started, timeout, request } = pending
+    const { started, timeout } = pending
     if (timeout === 0) return
     pending.expireAt = started + timeout
-    if (request.timeoutHints !== undefined) pending.pingAt = started + pingDelay(timeout)
-    this.#unsortedDue = Math.min(this.#unsortedDue, pending.pingAt, pending.expireAt)
+    pending.pingAt = started + pingDelay(timeout)
+    this.#unsortedDue = Math.min(this.#unsortedDue, pending.pingAt)
     this.#schedule(this.#unsortedDue)
   }
 

@@ -5,28 +5,11 @@ import type { RandomNumber } from './targets.js'
 
 /** Lower bound of the hunt interval multiplier. With less, rounds would follow each other without a pause. */
 const MIN_MULTIPLIER = 0.1
-/** Period after a dropped connection during which the network is considered unstable. */
-const UNSTABLE_PERIOD_MS = 30_000
 /**
  * Retry delay as a fraction of the outage's duration so far. The client therefore retries often early in an outage (40
  * times in the first five seconds) and rarely in a long outage.
  */
 const OUTAGE_FRACTION = 1 / 10
-/**
- * Number of consecutive sessions that may deliver replies but end quickly before the client starts delaying its
- * reconnects.
- */
-const MAX_SHORT_SESSIONS = 20
-/**
- * Reconnect delay once too many consecutive sessions have delivered replies but ended quickly. It applies while the
- * network is stable, since the monitor itself must then be closing the sessions.
- */
-const FLAPPING_DELAY_MS = 50
-/**
- * Initial reconnect delay after two consecutive sessions have ended without a reply. The delay doubles with each
- * further such session. A single failure causes no delay.
- */
-const NO_REPLY_DELAY_MS = 200
 /** Minimum delay before retrying a monitor whose connection dropped. */
 const MIN_RETRY_DELAY_MS = 25
 /**
@@ -60,11 +43,8 @@ export class Backoff {
    * outlasted the hunt interval.
    */
   #lastProgressAt: number
-  #lastDropAt = -Infinity
+  /** Number of consecutive sessions that ended within the hunt interval. */
   #shortSessions = 0
-  /** Whether the last lost session had delivered any reply. */
-  #lastHadReplies = false
-  #reconnectDelay = 0
 
   /**
    * Creates the backoff state for hunting.
@@ -91,11 +71,11 @@ export class Backoff {
   }
 
   /**
-   * Delay in milliseconds before a new hunt; 0 unless sessions are flapping. The delay prevents a busy loop when a
-   * request makes the monitor close the session and is resent on every new session.
+   * Delay in milliseconds before a new hunt; 0 unless sessions are flapping. Without it, a monitor that
+   * drops each new session would cause a busy loop.
    */
   get reconnectDelay(): number {
-    return this.#withJitter(this.#reconnectDelay)
+    return this.#shortSessions < 2 ? 0 : this.retryDelay
   }
 
   /** Delay in milliseconds before retrying a monitor whose connection dropped. */
@@ -109,14 +89,9 @@ export class Backoff {
     return MAX_UNREACHABLE_DELAY_MS * (0.9 + this.#random() / 10)
   }
 
-  /** Whether a connection has recently dropped during a hunt. */
-  get isNetworkUnstable(): boolean {
-    return this.#clock.now() - this.#lastDropAt <= UNSTABLE_PERIOD_MS
-  }
-
   /** Adds ±50% jitter to a delay, so that clients that lost the same monitor do not all reconnect at once. */
   #withJitter(millis: number): number {
-    return millis === 0 ? 0 : millis * (0.5 + this.#random())
+    return millis * (0.5 + this.#random())
   }
 
   /**
@@ -145,14 +120,7 @@ export class Backoff {
     this.#multiplier = Math.min(this.#multiplier * backoff, Math.max(maxMultiple, this.#minMultiplier))
   }
 
-  /**
-   * Records that a session has opened.
-   *
-   * @param options.hadConnectionFaults whether connections dropped during the hunt, in which case short sessions are blamed on
-   *   the network
-   */
-  sessionOpened({ hadConnectionFaults = false } = {}): void {
-    if (hadConnectionFaults) this.#lastDropAt = this.#clock.now()
+  sessionOpened(): void {
     this.#hadSession = true
     this.#openedAt = this.#clock.now()
   }
@@ -170,17 +138,8 @@ export class Backoff {
     const isShort = lasted < interval
     if (!isShort || hadReplies) this.#lastProgressAt = now
     this.#shortSessions = isShort ? this.#shortSessions + 1 : 0
-    this.#reconnectDelay =
-      this.#shortSessions < 2 ? 0 : Math.min(this.#flappingDelay(hadReplies || this.#lastHadReplies), interval)
-    this.#lastHadReplies = hadReplies
     const times = 1 + Math.floor(lasted / this.#decayInterval)
     this.#multiplier = Math.max(this.#multiplier / backoff ** times, this.#minMultiplier)
-  }
-
-  #flappingDelay(hadReplies: boolean): number {
-    if (this.isNetworkUnstable) return this.#outageDuration * OUTAGE_FRACTION
-    if (hadReplies) return this.#shortSessions > MAX_SHORT_SESSIONS ? FLAPPING_DELAY_MS : 0
-    return Math.max(this.#outageDuration, NO_REPLY_DELAY_MS)
   }
 
   /** Duration of the current outage in milliseconds, counted from the loss of the last working session. */

@@ -1,15 +1,15 @@
 import { sameEntityAddr } from '@cephwire/codec'
-import { raceSignal } from '@cephwire/internal'
-import { withTimeout } from '../abort.js'
+import { waitAtMost, Waiters } from '../abort.js'
 import { unionOfTargets } from './targets.js'
 import type { EntityAddr } from '@cephwire/codec'
 import type { Clock } from '@cephwire/messenger'
+import type { DnsError } from '../errors.js'
 import type { MonMapKeeper } from './monmap.js'
 import type { MonTarget } from './targets.js'
 
 type Monitors = Pick<MonMapKeeper, 'configured' | 'targets' | 'nameOf' | 'isDowngrade'>
 
-/** Maximum time to wait for DNS resolution of `mon_host` when a monmap already provides monitors to try. */
+/** Maximum time to wait for DNS resolution of `mon_host` once there are monitors to try. */
 const DNS_WAIT_MS = 250
 /** Time for which a lost monitor is avoided. After that, its priority and weight count again. */
 const AVOID_MS = 60_000
@@ -23,6 +23,9 @@ export class Candidates {
   #configured: readonly MonTarget[] = []
   /** The DNS resolution in flight, if any. At most one runs at a time. */
   #pendingLookup: Promise<void> | undefined
+  readonly #firstAddress = new Waiters()
+  /** Errors of the configured host names that have no address, or no answer from DNS yet. */
+  dnsErrors: readonly DnsError[] = []
   /** The monitors of the last sessions, latest first, with the clock times at which they were lost. */
   #lost: readonly { readonly addr: EntityAddr; readonly at: number }[] = []
 
@@ -43,21 +46,17 @@ export class Candidates {
   }
 
   /**
-   * Returns the monitors for the next hunting pass.
+   * Returns the monitors for the next hunting pass. A name that is slow to resolve joins a later pass.
    *
-   * @throws the signal's reason, or the errors of resolveMonitors() if there is no monmap yet
+   * @throws the signal's reason, or the errors of resolveMonitors() if there is no monitor to try
    */
   async next(signal: AbortSignal): Promise<readonly MonTarget[]> {
     const known = this.#monitors.targets
-    if (known.length === 0) return this.#monitors.configured(signal)
-    try {
-      this.#pendingLookup ??= this.#resolve(signal)
-      const lookup = this.#pendingLookup
-      await withTimeout('mon_host', { timeout: DNS_WAIT_MS, signal }, this.#clock, signal => raceSignal(lookup, signal))
-    } catch (error) {
-      // Ignore failed or slow DNS lookups: the monmap provides candidates.
-      if (signal.aborted) throw error
-    }
+    const lookup = (this.#pendingLookup ??= this.#resolve(signal))
+    // The wait ends with the first address, or with the error of the lookup.
+    if (known.length + this.#configured.length === 0) await Promise.race([lookup, this.#firstAddress.next(signal)])
+    await waitAtMost(lookup, DNS_WAIT_MS, this.#clock, signal)
+    if (known.length === 0) return this.#configured
     // Falling back to msgr1 would let anything that blocks the msgr2 port turn encryption off. An address that the monmap
     // does not list stays a candidate, because the monitor there may have a newer monmap.
     const isFallback = (target: MonTarget): boolean =>
@@ -70,7 +69,11 @@ export class Candidates {
 
   async #resolve(signal: AbortSignal): Promise<void> {
     try {
-      this.#configured = await this.#monitors.configured(signal)
+      this.#configured = await this.#monitors.configured(signal, (targets, errors) => {
+        this.#configured = unionOfTargets(targets, this.#configured)
+        this.dnsErrors = errors
+        if (targets.length > 0) this.#firstAddress.wake()
+      })
     } finally {
       this.#pendingLookup = undefined
     }

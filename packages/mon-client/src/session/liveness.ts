@@ -1,12 +1,7 @@
 /*
   Decides whether the client probes its monitor, sends it a change, or leaves it. It does no I/O and has no timer: events and the
-  time go in, and a verdict comes out. ARCHITECTURE.md has the table of the four kinds of silence.
-
-  Monitors do not detect duplicates, and a reset does not reach the buffers of a proxy or of a stopped monitor. The old copy of a
-  resent change could therefore be executed late, and undo newer ones. Two rules follow:
-
-  - A change is not sent to a monitor that is in doubt. So every change in flight precedes the probe that has no answer.
-  - A change in flight postpones every verdict, until the monitor's messenger has read it.
+  time go in, and a verdict comes out. "Leaving a silent monitor" in ARCHITECTURE.md explains the four kinds of silence, and why a
+  change, a request that modifies the cluster, is held back from a silent monitor and delays the failover once it has been sent.
 */
 import type { Complete } from '@cephwire/codec'
 import type { KeepaliveOptions } from '../options.js'

@@ -58,6 +58,8 @@ export interface MonSessionInit {
   readonly fsid: string | undefined
   /** Epoch of the client's monmap. On msgr1, monitors send a newer monmap unsolicited. Default: 0. */
   readonly monmapEpoch?: number
+  /** Host name for which the session fetches the configuration database together with the monmap. Default: only the monmap. */
+  readonly configHost?: string | undefined
   /**
    * Called with each phase of a connection attempt: the messenger's handshake phases, then `MAUTH` on msgr1, then
    * `MONMAP`.

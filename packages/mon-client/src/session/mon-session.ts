@@ -1,6 +1,6 @@
 import { CodecError, decode } from '@cephwire/codec'
 import { monMapCodec } from '@cephwire/maps/internal/minimal'
-import { decodeFront, encodeMessage, MMonMap, MMonSubscribe, SubscribeFlag } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MConfig, MMonMap, MMonSubscribe, SubscribeFlag } from '@cephwire/messages'
 import { deepFreeze } from '@cephwire/codec/internal'
 import { runOrDestroy } from '../abort.js'
 import { FsidMismatchError, MonSessionError } from '../errors.js'
@@ -16,7 +16,7 @@ export interface MonSession {
   readonly target: MonTarget
   readonly connection: Connection
   readonly messages: AsyncIterableIterator<Message>
-  /** Messages received before the first monmap, in order. */
+  /** Messages other than monmaps that arrived while the session was opening, in order. */
   readonly early: readonly Message[]
   readonly authenticator: MonAuthenticator | CephxAuthenticator
   readonly globalId: bigint
@@ -45,7 +45,7 @@ export async function openMonSession(
   const { connection, messages } = opened
   return runOrDestroy(signal, connection, async () => {
     init.onPhase?.('MONMAP')
-    const first = await firstMonMap(connection, messages)
+    const first = await firstMonMap(connection, messages, init.configHost)
     const { monmap, message } = first
     if (init.fsid !== undefined && monmap.fsid !== init.fsid) throw new FsidMismatchError(init.fsid, monmap.fsid)
     return {
@@ -62,27 +62,33 @@ export async function openMonSession(
 /** Maximum number of messages accepted before the first monmap. A monitor sends only a few. */
 const MAX_EARLY_MESSAGES = 64
 
-/** Requests the monmap and waits for it. A monitor that does not send a monmap is not in service. */
+/**
+ * Requests the monmap and waits for it. A monitor that does not send a monmap is not in service. With `configHost`, the same
+ * request asks for the configuration database, which is then among the early messages.
+ */
 async function firstMonMap(
   connection: Connection,
-  messages: AsyncIterator<Message>
+  messages: AsyncIterator<Message>,
+  configHost: string | undefined
 ): Promise<{ readonly monmap: MonMap; readonly message: Message; readonly early: readonly Message[] }> {
-  const what = new Map([['monmap', { start: 0n, flags: SubscribeFlag.Onetime }]])
-  connection.send(encodeMessage(MMonSubscribe, { what, hostname: '' }))
+  let awaitsConfig = configHost !== undefined
+  const names = awaitsConfig ? ['config', 'monmap'] : ['monmap']
+  const what = new Map(names.map(name => [name, { start: 0n, flags: SubscribeFlag.Onetime }]))
+  connection.send(encodeMessage(MMonSubscribe, { what, hostname: configHost ?? '' }))
   const early: Message[] = []
-  for (;;) {
+  let message: Message | undefined
+  while (message === undefined || awaitsConfig) {
     const next = await messages.next()
     if (next.done === true) throw new MonSessionError('The connection was closed before the first monmap')
-    const message = next.value
-    if (message.type !== MMonMap.type) {
-      if (early.push(message) > MAX_EARLY_MESSAGES)
-        throw new MonSessionError('The monitor sent too many messages before its monmap')
-      continue
+    if (next.value.type === MConfig.type) awaitsConfig = false
+    if (next.value.type === MMonMap.type) {
+      // Epoch 0 is a monitor that has not formed its first quorum.
+      if (decodeMonMap(next.value).epoch > 0) message = next.value
+    } else if (early.push(next.value) > MAX_EARLY_MESSAGES) {
+      throw new MonSessionError('The monitor sent too many messages before its monmap')
     }
-    const monmap = decodeMonMap(message)
-    // Epoch 0 is a monitor that has not formed its first quorum.
-    if (monmap.epoch > 0) return { monmap, message, early }
   }
+  return { monmap: decodeMonMap(message), message, early }
 }
 
 /** Cache of decoded monmaps. A session's first monmap is read twice: by the session and then by the client. */

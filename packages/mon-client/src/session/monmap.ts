@@ -7,6 +7,7 @@ import type { Utime } from '@cephwire/codec'
 import type { MonMap } from '@cephwire/maps'
 import type { Message } from '@cephwire/messenger'
 import type { ResolvedConfig } from '../config/resolve-config.js'
+import type { DnsError } from '../errors.js'
 import type { MonTarget } from './targets.js'
 
 /** Offset that sorts a monitor after every priority that a monmap can contain. */
@@ -122,12 +123,19 @@ export class MonMapKeeper {
   /**
    * Resolves the monitors listed in the configuration.
    *
+   * @param onProgress called during DNS lookups with the monitors so far, and the errors of the other names
    * @throws ConfigError if the connection mode allows none of their addresses
    * @throws the errors of resolveMonitors()
    */
-  async configured(signal: AbortSignal): Promise<readonly MonTarget[]> {
+  async configured(
+    signal: AbortSignal,
+    onProgress?: (targets: readonly MonTarget[], errors: readonly DnsError[]) => void
+  ): Promise<readonly MonTarget[]> {
     const { msMode, sources } = this.#config
-    const { monitors } = await resolveMonitors(this.#config, { signal })
+    const { monitors } = await resolveMonitors(this.#config, {
+      signal,
+      onProgress: ({ monitors, errors }) => onProgress?.(this.prioritize(targetsOf(monitors, msMode)), errors)
+    })
     const targets = targetsOf(monitors, msMode)
     if (targets.length > 0) return this.prioritize(targets)
     const found = monitors.map(({ addrs }) => formatEntityAddrvec(addrs)).join(', ')

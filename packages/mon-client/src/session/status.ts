@@ -41,23 +41,22 @@ export class StatusStream {
    *
    * @throws the signal's reason if it is aborted
    */
-  async *read(signal?: AbortSignal, hold?: ProcessHold): AsyncGenerator<MonClientStatus, void, undefined> {
-    signal?.throwIfAborted()
+  read(signal?: AbortSignal, hold?: ProcessHold): Reader<MonClientStatus> {
     const backlog = new Backlog<MonClientStatus>(MAX_QUEUED_CHANGES)
-    const reader = new Reader({ take: () => backlog.take()?.value }, { hold })
     const deliver = (status: MonClientStatus): void => {
       backlog.put({ ...status })
       reader.serve()
       if (status.state === 'closed') reader.end()
     }
     const unsubscribe = onAbort(signal, () => reader.abort(signal!.reason))
-    this.#readers.add(deliver)
-    deliver(this.#last)
-    try {
-      yield* reader
-    } finally {
+    const close = (): void => {
       unsubscribe()
       this.#readers.delete(deliver)
     }
+    const reader = new Reader({ take: () => backlog.take()?.value, close }, { hold })
+    this.#readers.add(deliver)
+    if (signal?.aborted === true) reader.abort(signal.reason)
+    else deliver(this.#last)
+    return reader
   }
 }

@@ -71,14 +71,6 @@ export class OsdMapBuffer implements WatchBuffer<EncodedOsdMaps, EncodedOsdMaps>
   #taken = false
   #reset = false
 
-  /**
-   * Creates an empty osdmap buffer.
-   * @param start first epoch wanted, in which case no initial full map is needed; or 0 to begin with a full map
-   */
-  constructor(start: number) {
-    this.#have = start === 0 ? undefined : start - 1
-  }
-
   put({ value: { maps, incrementals } }: Update<EncodedOsdMaps>): boolean {
     let base = this.#have ?? 0
     for (const epoch of maps.keys()) if (epoch > base) base = epoch

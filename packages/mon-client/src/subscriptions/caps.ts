@@ -6,6 +6,7 @@
 */
 import { Errno } from '@cephwire/codec'
 import { MonCommandError } from '../errors.js'
+import { LEAST_CAPS } from '../least-caps.js'
 import type { Clock } from '@cephwire/messenger'
 import type { AnyWatcher } from './watcher.js'
 
@@ -18,12 +19,12 @@ interface SubscriptionCaps {
   readonly command: { readonly prefix: string; readonly [argument: string]: string | number }
 }
 
-const MON_CAPS: SubscriptionCaps = { caps: 'mon r', command: { prefix: 'mon versions' } }
+const MON_CAPS: SubscriptionCaps = { caps: LEAST_CAPS['watch.mgrmap()'][0], command: { prefix: 'mon versions' } }
 const CAPS_BY_NAME: readonly (readonly [name: RegExp, SubscriptionCaps])[] = [
-  [/^(mdsmap|fsmap)/, { caps: 'mds r', command: { prefix: 'mds versions' } }],
-  [/^osdmap$/, { caps: 'osd r', command: { prefix: 'osd versions' } }],
-  [/^kv:/, { caps: 'config-key r', command: { prefix: 'config-key exists', key: 'cephwire' } }],
-  [/^log-/, { caps: 'mon r', command: { prefix: 'log last', num: 1, level: 'debug' } }]
+  [/^(mdsmap|fsmap)/, { caps: LEAST_CAPS['watch.fsmap()'][0], command: { prefix: 'mds versions' } }],
+  [/^osdmap$/, { caps: LEAST_CAPS['watch.osdmap()'][0], command: { prefix: 'osd versions' } }],
+  [/^kv:/, { caps: LEAST_CAPS['watch.kv()'][0], command: { prefix: 'config-key exists', key: 'cephwire' } }],
+  [/^log-/, { caps: LEAST_CAPS['watch.log()'][0], command: { prefix: 'log last', num: 1, level: 'debug' } }]
 ]
 
 export const capsOf = (name: string): SubscriptionCaps =>
@@ -107,14 +108,23 @@ export class CapsCheck {
     const { awaitingReply } = this.#subscriptions
     const refused = new Set<SubscriptionCaps>()
     for (const watcher of [...awaitingReply]) {
-      const own = capsOf(watcher.name)
-      for (const needed of this.#init.minMonRelease() < TENTACLE ? [own, MON_CAPS] : [own]) {
+      for (const needed of this.#capsFor(watcher.name)) {
         if (!awaitingReply.has(watcher) || this.#allowed.has(needed)) continue
         if (!refused.has(needed) && (await this.#isRefused(needed))) refused.add(needed)
         if (signal.aborted) return
         if (refused.has(needed) && awaitingReply.has(watcher)) watcher.end(capsError(watcher.name, needed.caps))
       }
     }
+  }
+
+  /** Returns the caps that a subscription needs, except those that a check has found in this session. */
+  unprovenCaps(name: string): readonly string[] {
+    const needed = needsCaps(name) ? this.#capsFor(name) : []
+    return needed.filter(each => !this.#allowed.has(each)).map(({ caps }) => caps)
+  }
+
+  #capsFor(name: string): readonly SubscriptionCaps[] {
+    return this.#init.minMonRelease() < TENTACLE && needsSecondCap(name) ? [capsOf(name), MON_CAPS] : [capsOf(name)]
   }
 
   async #isRefused(needed: SubscriptionCaps): Promise<boolean> {

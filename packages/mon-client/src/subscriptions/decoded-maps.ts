@@ -43,26 +43,25 @@ function decodeOnce<T>(bytes: Uint8Array, decode: (bytes: Uint8Array) => T): T {
   return map
 }
 
+/** Defines a property that is computed on its first access. Unlike the getter of a class, it is copied by `{ ...update }`. */
+function defineLazy<T, Key extends keyof T>(update: T, key: Key, compute: () => T[Key]): void {
+  let value: T[Key] | undefined
+  Object.defineProperty(update, key, { enumerable: true, get: () => (value ??= compute()) })
+}
+
 /** A map update that is decoded lazily, on the first access to `map`. */
 export class LazyMap<T> implements MapUpdate<T> {
   readonly epoch: number
   readonly bytes: Buffer
   declare readonly reset?: true
-  /** The bytes that all watchers share, and that the decoded map may refer to. */
-  readonly #sharedBytes: Buffer
-  readonly #codec: Codec<T>
-  #map: T | undefined
+  declare readonly map: T
 
   constructor({ epoch, bytes }: EncodedMap, codec: Codec<T>, reset = false) {
     this.epoch = epoch
+    // All watchers share the original bytes, and the decoded map may refer to them.
     this.bytes = copyBuffer(bytes)
-    this.#sharedBytes = bytes
-    this.#codec = codec
+    defineLazy<LazyMap<T>, 'map'>(this, 'map', () => decodeOnce(bytes, bytes => decode(codec, bytes)))
     if (reset) this.reset = true
-  }
-
-  get map(): T {
-    return (this.#map ??= decodeOnce(this.#sharedBytes, bytes => decode(this.#codec, bytes)))
   }
 
   /** Returns the epoch and the decoded map. The encoded bytes are omitted as redundant. */
@@ -91,7 +90,7 @@ export interface OsdMapUpdate extends EncodedOsdMaps {
  * the tracker requests a full map.
  */
 export class OsdMapTracker implements WatchBuffer<EncodedOsdMaps, OsdMapUpdate> {
-  readonly #bytes = new OsdMapBuffer(0)
+  readonly #bytes = new OsdMapBuffer()
   #map: OsdMap | undefined
   /** The map of the previous update, which is the base of the next diff. */
   #before: OsdMap | undefined
@@ -151,8 +150,7 @@ class TrackedOsdMap implements OsdMapUpdate {
   readonly incrementals: EncodedOsdMaps['incrementals']
   declare readonly reset?: true
   readonly #shared: EncodedOsdMaps
-  readonly #before: OsdMap | undefined
-  #diff: OsdMapDiff | undefined
+  declare readonly diff: OsdMapDiff | undefined
 
   constructor(shared: EncodedOsdMaps, map: OsdMap, before: OsdMap | undefined, reset: boolean) {
     const { epoch, maps, incrementals } = shared
@@ -162,17 +160,12 @@ class TrackedOsdMap implements OsdMapUpdate {
     // The decoded map refers to the original bytes, and so do its later epochs.
     this.maps = copyMaps(maps)
     this.incrementals = copyMaps(incrementals)
-    this.#before = before
+    defineLazy<TrackedOsdMap, 'diff'>(this, 'diff', () => before && diffOsdMaps(before, map))
     if (reset) this.reset = true
   }
 
   get shared(): EncodedOsdMaps {
     return this.#shared
-  }
-
-  get diff(): OsdMapDiff | undefined {
-    if (this.#before !== undefined) this.#diff ??= diffOsdMaps(this.#before, this.map)
-    return this.#diff
   }
 
   /** Returns the epoch, the decoded map and the diff. The encoded bytes are omitted as redundant. */

@@ -43,6 +43,8 @@ function prioOf(level: LogLevel): number {
 
 /** A cluster log entry, as `watch.log()` yields it. */
 export interface WatchedLogEntry extends LogEntry {
+  /** Version of the log up to which the entry's batch reaches. The entries of a batch share it, and `start: version + 1n` skips them all. */
+  readonly version: bigint
   /**
    * Number of entries before this one that were dropped because more than `maxWaiting` were unread. Usually 0.
    *
@@ -89,7 +91,7 @@ function trimmedVersionsOf({ channel, seq, msg }: LogEntry): number {
 export class LogBuffer implements WatchBuffer<readonly LogEntry[], WatchedLogEntry> {
   readonly #prio: number
   readonly #channel: string | undefined
-  readonly #backlog: Backlog<LogEntry>
+  readonly #backlog: Backlog<Omit<WatchedLogEntry, 'lost'>>
 
   constructor({ level, channel, maxWaiting }: LogBufferInit) {
     this.#prio = prioOf(level)
@@ -97,11 +99,11 @@ export class LogBuffer implements WatchBuffer<readonly LogEntry[], WatchedLogEnt
     this.#backlog = new Backlog(maxWaiting)
   }
 
-  put({ value }: Update<readonly LogEntry[]>): boolean {
+  put({ value, version = 0n }: Update<readonly LogEntry[]>): boolean {
     for (const entry of value) {
       const matches = entry.prio >= this.#prio && (this.#channel === undefined || entry.channel === this.#channel)
       const trimmed = trimmedVersionsOf(entry)
-      if (matches || trimmed > 0) this.#backlog.put(entry, trimmed)
+      if (matches || trimmed > 0) this.#backlog.put({ ...entry, version }, trimmed)
     }
     return true
   }

@@ -193,7 +193,8 @@ export interface Digest {
 
 export const mgrDigestFeed: Feed<Digest> = {
   type: MMgrDigest.type,
-  isSnapshot: true,
+  // Without a quorum the reports just stop, so a cached one could be of any age. A new watcher asks for a new report.
+  isSnapshot: false,
   read(message) {
     const digest = decodeFront(MMgrDigest, message)
     const healthJson = new TextDecoder().decode(digest.healthJson)

@@ -34,26 +34,22 @@ const byForm: readonly (readonly [isOne: (name: string) => boolean, feed: Feed<u
   [isLogName, logFeed]
 ]
 
-/**
- * Returns the `Feed` (message type and decoder) for a subscription name.
- * @throws TypeError for an unknown name, unless `type` specifies the message type
- */
-export function feedFor(name: string, type: number | undefined): Feed<unknown> {
-  if (Object.hasOwn(exact, name)) return exact[name]!
-  const feed = byForm.find(([isOne]) => isOne(name))?.[1]
-  if (feed !== undefined) return feed
-  if (type !== undefined)
-    return { type, isSnapshot: false, dedicated: true, read: () => ({ version: undefined, value: undefined }) }
-  throw invalidArgument('type', `Unknown subscription ${name}: specify its message type with the option "type"`)
+/** Returns the `Feed` (message type and decoder) for a subscription name, or undefined for an unknown name. */
+export function feedFor(name: string): Feed<unknown> | undefined {
+  return Object.hasOwn(exact, name) ? exact[name] : byForm.find(([isOne]) => isOne(name))?.[1]
 }
 
 /**
  * Returns the `Feed` (message type and decoder) for `watch.raw()`. A raw osdmap watcher cannot share a subscription,
  * because the contents of MOSDMap messages depend on the requested start epoch.
+ * @throws TypeError for an unknown name, unless `type` specifies the message type
  */
 export function rawFeedFor(name: string, type: number | undefined): Feed<unknown> {
-  const feed = feedFor(name, type)
-  return name === 'osdmap' ? { ...feed, dedicated: true } : feed
+  const feed = feedFor(name)
+  if (feed !== undefined) return name === 'osdmap' ? { ...feed, dedicated: true } : feed
+  if (type !== undefined)
+    return { type, isSnapshot: false, dedicated: true, read: () => ({ version: undefined, value: undefined }) }
+  throw invalidArgument('type', `Unknown subscription ${name}: specify its message type with the option "type"`)
 }
 
 const printableUpdate = jsonDecorator<RawUpdate>(fieldsToJson)

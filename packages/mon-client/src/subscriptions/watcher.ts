@@ -36,7 +36,7 @@ export interface Feed<U> {
    * @throws CodecError
    */
   read(message: Message, name: string): Update<U> | undefined
-  /** Whether each update is a complete snapshot, so that a new watcher can start from a cached update. */
+  /** Whether each update is complete and holds until the next one, so that a new watcher can start from a cached update. */
   readonly isSnapshot: boolean
   /** Whether each watcher needs its own monitor session (see dedicated.ts). */
   readonly dedicated?: true

@@ -85,7 +85,21 @@ describe('MonConfig', () => {
 
   it('MonConfig ignores startup-only options and invalid values in the configuration database', async () => {
     const strange = { ms_mon_client_mode: 'crc', client_mount_timeout: '1', fsid: 'x', rados_mon_op_timeout: 'soon' }
-    expect(await configOf({}, strange)).to.deep.equal(await configOf({}))
+    const warnings = ['Ignoring rados_mon_op_timeout: expected a time such as 30 or 5m (mon)']
+    expect(await configOf({}, strange)).to.deep.equal({ ...(await configOf({})), warnings })
+  })
+
+  it('MonConfig expands $host in a setting from the configuration database', async () => {
+    const { crushLocation, host } = await configOf({}, { crush_location: 'host=$host' })
+    expect(crushLocation).to.deep.equal([['host', host]])
+  })
+
+  it('the configuration that a caller holds shows the warning about an invalid value that is read later', async () => {
+    const monConfig = new MonConfig(await configOf({}))
+    monConfig.apply(new Map([['rbd_default_order', '4MB!']]))
+    const { snapshot } = monConfig
+    snapshot.options.integer('rbd_default_order')
+    expect(snapshot.warnings.join()).to.include('Ignoring rbd_default_order')
   })
 
   it('MonConfig keeps ms_client_mode = secure from the configuration database even if msMode or ms_mon_client_mode is crc', async () => {

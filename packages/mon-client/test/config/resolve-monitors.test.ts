@@ -1,4 +1,5 @@
 import { formatEntityAddrvec } from '@cephwire/codec'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { parseDnsSrvName, resolveDnsSrv, searchDomains } from '../../src/config/resolve-monitors.js'
 import { DnsError } from '../../src/errors.js'
@@ -86,6 +87,20 @@ describe('resolveDnsSrv()', () => {
     const error: unknown = await resolveDnsSrv('ceph-mon', missing).catch((error: unknown) => error)
     expect((error as Error).message).to.equal('No DNS SRV records for monitors at _ceph-mon._tcp.a.org, _ceph-mon._tcp')
     expect(missing.queried).to.deep.equal(['_ceph-mon._tcp.a.org', '_ceph-mon._tcp'])
+  })
+
+  it('resolveDnsSrv() completes a partial domain with the search domains, unless it ends with a dot', async () => {
+    const options = dns({ '_ceph-mon._tcp.rook.a.org': [record('mon1.example.com', 3300)] }, hosts, 'search a.org')
+    await resolveDnsSrv('ceph-mon_rook', options)
+    await rejection(resolveDnsSrv('ceph-mon_rook.', options), DnsError)
+    expect(options.queried).to.deep.equal(['_ceph-mon._tcp.rook', '_ceph-mon._tcp.rook.a.org', '_ceph-mon._tcp.rook.'])
+  })
+
+  it('resolveDnsSrv() takes the search domains from LOCALDOMAIN', async () => {
+    const { resolveSrv } = dns({}, hosts)
+    process.env['LOCALDOMAIN'] = 'a.org b.org'
+    const resolving = resolveDnsSrv('m', { resolveSrv: resolveSrv! }).finally(() => delete process.env['LOCALDOMAIN'])
+    expect((await rejection(resolving, DnsError)).names).to.deep.equal(['_m._tcp.a.org', '_m._tcp.b.org', '_m._tcp'])
   })
 
   it('resolveDnsSrv() queries the bare service name when resolv.conf is unreadable', async () => {

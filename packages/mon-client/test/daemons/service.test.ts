@@ -1,4 +1,4 @@
-import { hostname } from 'node:os'
+import { hostname, machine } from 'node:os'
 import { ServiceId } from '@cephwire/auth'
 import {
   decodeFront,
@@ -58,6 +58,17 @@ describe('MonClient#registerService()', () => {
       const { daemonStatus } = decodeFront(MMgrReport, message)
       return daemonStatus && Object.fromEntries(daemonStatus)
     })
+
+  it("a service reports the architecture as uname does, and the NODE_NAME of the client's environment", async () => {
+    const mgr = await startMgr()
+    setActiveMgr(cluster, mgr.addr, 7n)
+    const env = { NODE_NAME: 'node7.example.com' }
+    const other = await connect({ monHost: cluster.monHost, config: { auth_client_required: 'none' }, env })
+    await (await other.registerService({ service: 'gw', daemon: 'a' })).waitUntilReady()
+    await other.close()
+    const { daemonMetadata } = decodeFront(MMgrOpen, sent(mgr, MMgrOpen.type)[0]!).serviceDaemon!
+    expect(Object.fromEntries(daemonMetadata)).to.include({ arch: machine(), hostname: env.NODE_NAME })
+  })
 
   it('registerService() sends the service metadata to the active manager and reports the status only when it changes', async () => {
     const mgr = await startMgr()

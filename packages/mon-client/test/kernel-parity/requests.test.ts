@@ -42,7 +42,7 @@ const replyTo = (tid: bigint): Message => received({ type: MMonCommandAck.type, 
 async function endsOf(run: (requests: Requests) => Promise<void>): Promise<unknown[]> {
   const ends: unknown[] = []
   const note = (message: unknown): void => void ends.push((message as { error: unknown }).error)
-  const owner = { send: () => true, ping: () => undefined, explain: () => undefined }
+  const owner = { send: () => true, ping: () => undefined, timedOut: () => undefined }
   subscribe('ceph:mon:request:end', note)
   try {
     await run(new Requests(owner, owner, { clock: createFakeClock(), limit: 100 }))
@@ -74,7 +74,7 @@ describe('Kernel parity: requests', () => {
     let pending = 0
     const requests = new Requests(
       { send: () => true },
-      { ping: () => undefined, explain: () => undefined },
+      { ping: () => undefined, timedOut: () => undefined },
       { clock: createFakeClock(), limit: 1000 }
     )
     const round = async (from: bigint): Promise<void> => {

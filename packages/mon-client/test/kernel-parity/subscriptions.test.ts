@@ -1,5 +1,5 @@
 import { hostname } from 'node:os'
-import { MMonSubscribe } from '@cephwire/messages'
+import { MMonSubscribe, MPing } from '@cephwire/messages'
 import { kernelHuntingOptions, MonTimeoutError } from '@cephwire/mon-client'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
@@ -15,6 +15,7 @@ describe('Kernel parity: subscriptions', () => {
 
   beforeEach(async () => {
     peers = await Peers.start()
+    peers.on(MPing.type, (_, connection) => connection.send(MPing, { text: '{"mon_status":{"state":"peon"}}' }))
     client = await peers.connect({ hunting: kernelHuntingOptions, connectTimeout: 0 })
     await peers.settle()
     peers.inbox.length = 0

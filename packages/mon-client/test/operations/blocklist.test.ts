@@ -83,6 +83,7 @@ describe('blocklistAdd()', () => {
   })
 
   it('blocklistAdd() has one deadline for all its requests, and times out with mayHaveExecuted: true', async () => {
+    fake.answerPings()
     const adding = rejection(fake.client.blocklistAdd(ADDR, { timeout: 5000 }), MonTimeoutError)
     await fake.clock.advance(3000)
     await reply()
@@ -124,20 +125,6 @@ describe('blocklistCommands()', () => {
         prefix: 'osd blacklist',
         json: '{"prefix":"osd blacklist","blacklistop":"add","addr":"10.0.0.1:0/123"}'
       }
-    })
-  })
-
-  it('blocklistCommands() builds the "rm" commands without an expiry', () => {
-    const { blocklist, blacklist } = blocklistCommands('10.0.0.1:0/123', { op: 'rm', expireSeconds: 60 })
-    expect(JSON.parse(blocklist.json)).to.deep.equal({
-      prefix: 'osd blocklist',
-      blocklistop: 'rm',
-      addr: '10.0.0.1:0/123'
-    })
-    expect(JSON.parse(blacklist!.json)).to.deep.equal({
-      prefix: 'osd blacklist',
-      blacklistop: 'rm',
-      addr: '10.0.0.1:0/123'
     })
   })
 

@@ -52,8 +52,7 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     osdmap.set(encode(osdMapCodec, map), epoch)
   }
 
-  const setMgr = (addr: EntityAddr | undefined, gid: bigint, features?: bigint): void =>
-    setActiveMgr(cluster, addr, gid, features)
+  const setMgr = (addr: EntityAddr | undefined, gid: bigint): void => setActiveMgr(cluster, addr, gid)
 
   /** Replaces the client with one on a fake clock, so that a timeout expires only at the stage under test. */
   const useFakeClock = async (dial: TransportDial = dialTcp): Promise<FakeClock> => {
@@ -173,18 +172,25 @@ describe('MonClient#tell() to daemons of a test cluster', () => {
     expect(await client.listTellTargets('mgr.*')).to.deep.equal(['mgr.m7'])
   })
 
-  it('mgrCommand() sends MMgrCommand, but sends MCommand with a nil fsid if the manager predates Octopus', async () => {
-    const [mgr, old] = [await start({ type: ServiceId.Mgr }), await start({ type: ServiceId.Mgr })]
+  it('mgrCommand() sends MMgrCommand with a nil fsid, and tell() sends MCommand with the fsid of the cluster', async () => {
+    const mgr = await start({ type: ServiceId.Mgr })
     setMgr(mgr.addr, 7n)
     await client.mgrCommand('pg stat')
-    expect(mgr.messages.map(({ type }) => type)).to.deep.equal([MMgrCommand.type])
-    setMgr(old.addr, 8n, 1n)
-    await mgr.stop()
-    await client.mgrCommand('pg stat')
     await client.tell('mgr', 'version')
-    expect(old.messages.map(({ type }) => type)).to.deep.equal([MCommand.type, MCommand.type])
-    const fsids = old.messages.map(message => decodeFront(MCommand, message).fsid)
-    expect(fsids).to.deep.equal([NIL_UUID, cluster.fsid])
+    expect(mgr.messages.map(({ type }) => type)).to.deep.equal([MMgrCommand.type, MCommand.type])
+    expect(decodeFront(MMgrCommand, mgr.messages[0]!).fsid).to.equal(NIL_UUID)
+    expect(decodeFront(MCommand, mgr.messages[1]!).fsid).to.equal(cluster.fsid)
+  })
+
+  it('mgrCommand() requests JSON for a typed result, and sends a whole number as a float where one is expected', async () => {
+    const mgr = await start({ type: ServiceId.Mgr })
+    setMgr(mgr.addr, 7n)
+    await client.mgrCommand({ prefix: 'pg stat' })
+    await client.mgrCommand({ prefix: 'osd test-reweight-by-utilization', oload: 120, max_change: 1 })
+    expect(mgr.messages.flatMap(message => decodeFront(MMgrCommand, message).cmd)).to.deep.equal([
+      '{"prefix":"pg stat","format":"json"}',
+      '{"prefix":"osd test-reweight-by-utilization","oload":120,"max_change":1.0}'
+    ])
   })
 
   it('mgrCommand() resends to the new manager after a failover, unless resend is false', async () => {

@@ -4,18 +4,30 @@ import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MonTimeoutError } from '../../src/errors.js'
 import { logAckTid, logRequest } from '../../src/operations/log.js'
-import { FakeClient, settle } from '../support/fake-client.js'
+import { ack, FakeClient, settle } from '../support/fake-client.js'
 import { FSID, received } from '../support/monmaps.js'
+import { SmallWorld } from '../support/small-world.js'
 import type { LogEntry } from '@cephwire/messages'
 import type { LogOptions, LogSender } from '../../src/operations/log.js'
 
 const RANK = 'client.4242'
+
+/** Returns the number of entries for which a `log last` command asks. */
+const widthOf = ({ front }: { readonly front: Uint8Array }): number =>
+  (JSON.parse(decodeFront(MMonCommand, received({ front, type: MMonCommand.type })).cmd[0]!) as { num: number }).num
+const othersEntries = (length: number): number[] => Array.from({ length }, (_, i) => 1000 + i)
 
 describe('MonClient#log()', () => {
   let fake: FakeClient
 
   beforeEach(async () => {
     fake = await FakeClient.open()
+    // The request with tid 1 asks for the newest entry, which is number 7. The first new entry has number 2.
+    const { answer } = fake.connection
+    fake.connection.answer = message =>
+      message.type === MMonCommand.type && widthOf(message) === 1
+        ? received({ ...ack(message.tid), data: Buffer.from('[{"rank":"client.4242","seq":7}]') })
+        : answer(message)
   })
 
   afterEach(async () => {
@@ -51,38 +63,38 @@ describe('MonClient#log()', () => {
       ['one', 'two'].map(msg => ({
         name: { type: 8, id: 'admin' },
         rank: { type: 8, num: 4242n },
-        seq: 1n,
+        seq: 2n,
         prio: 3,
         msg,
         channel: 'audit'
       }))
     )
-    acknowledge(1n)
+    acknowledge(2n)
     await settle()
     const [question] = sent(MMonCommand.type)
     expect(decodeFront(MMonCommand, received({ ...question!, type: MMonCommand.type })).cmd[0]).to.include('"audit"')
-    await showLog([1])
+    await showLog([2])
     await writing
   })
 
   it('log() resends the identical entry if it was acknowledged but is missing from the cluster log', async () => {
     const writing = fake.client.log('lost in an election')
     await settle()
-    acknowledge(1n)
+    acknowledge(2n)
     await showLog([7])
     expect(written()).to.have.lengthOf(2)
     expect(written()[1]).to.deep.equal(written()[0])
     await fake.clock.advance(500)
-    await showLog([7, 1])
+    await showLog([7, 2])
     await writing
   })
 
   it('log() reads the cluster log when no MLogAck arrives within two seconds', async () => {
     const writing = fake.client.log('sent to a peon')
     await fake.clock.advance(1999)
-    expect(sent(MMonCommand.type)).to.have.lengthOf(0)
+    expect(sent(MMonCommand.type).map(widthOf)).to.deep.equal([1])
     await fake.clock.advance(1)
-    await showLog([1])
+    await showLog([2])
     await writing
     expect(written()).to.have.lengthOf(1)
   })
@@ -91,8 +103,8 @@ describe('MonClient#log()', () => {
     const writing = fake.client.log('delayed by a blocked event loop')
     await fake.clock.advance(2000)
     await showLog([7])
-    acknowledge(1n)
-    await showLog([7, 1])
+    acknowledge(2n)
+    await showLog([7, 2])
     expect(written()).to.have.lengthOf(1)
     await writing
   })
@@ -105,23 +117,47 @@ describe('MonClient#log()', () => {
     await showLog([7])
     expect(written()).to.have.lengthOf(2)
     await fake.clock.advance(500)
-    await showLog([7, 1])
+    await showLog([7, 2])
     await writing
   })
 
   it('log() relies on MLogAck if the client may not read the cluster log', async () => {
     const writing = fake.client.log('from a write-only client')
     await settle()
-    acknowledge(1n)
+    acknowledge(2n)
     await showLog([], -13)
     await writing
   })
 
-  it('the timeout error of log() has mayHaveExecuted: true and suggests that the caps "mon w" may be missing', async () => {
-    const error = rejection(fake.client.log('never acknowledged', { timeout: 3000 }), MonTimeoutError)
-    await fake.clock.advance(3000)
-    expect(await error).to.include({ mayHaveExecuted: true, reason: 'caps' })
-    expect((await error).hint).to.include('mon w')
+  it('concurrent log() calls share their reads, which widen until they show the entries', async () => {
+    const writing = Promise.all(['a', 'b', 'c'].map(text => fake.client.log(text)))
+    await fake.clock.advance(2000)
+    await showLog(othersEntries(16))
+    await showLog(othersEntries(128))
+    await showLog([2, 3, 4, ...othersEntries(900)])
+    await writing
+    expect(sent(MMonCommand.type).map(widthOf)).to.deep.equal([1, 16, 128, 1024])
+    expect(written()).to.have.lengthOf(3)
+  })
+
+  it('log() does not search the entries that are older than the call', async () => {
+    const writing = fake.client.log('lost in an election')
+    acknowledge(2n)
+    await showLog([...othersEntries(15), 7])
+    expect(written()).to.have.lengthOf(2)
+    await fake.clock.advance(500)
+    await showLog([7, 2])
+    await writing
+    expect(sent(MMonCommand.type).map(widthOf)).to.deep.equal([1, 16, 16])
+  })
+
+  it('log() relies on MLogAck if the monitors have trimmed the log beyond the start of the call', async () => {
+    const writing = fake.client.log('in a busy log')
+    acknowledge(2n)
+    await showLog(othersEntries(16))
+    await showLog(othersEntries(50))
+    await writing
+    expect(written()).to.have.lengthOf(1)
   })
 
   it('log() rejects an empty text, an oversized text and an invalid channel before anything is sent', async () => {
@@ -129,6 +165,30 @@ describe('MonClient#log()', () => {
     await rejection(fake.client.log('x'.repeat(65_537)), RangeError)
     await rejection(fake.client.log('x', { channel: '../x' }), TypeError)
     expect(written()).to.deep.equal([])
+  })
+})
+
+describe('MonClient#log() on a test cluster', () => {
+  let world: SmallWorld
+
+  before(async () => void (world = await SmallWorld.start(1)))
+  after(() => world.end())
+
+  async function logAs(name: string, caps: string): Promise<void> {
+    const client = await world.connectAs(name, caps)
+    await client.log('text', { timeout: 5000 }).finally(() => client.close())
+  }
+
+  it("log() finds its entry under a daemon's key", async () => {
+    const began = world.clock.now()
+    await world.clock.run(logAs('mgr.x', 'allow *'))
+    expect(world.clock.now() - began).to.be.below(2000)
+  })
+
+  it('the timeout error of log() has mayHaveExecuted: true, and names only the cap that no reply has proved', async () => {
+    const error = await world.clock.run(rejection(logAs('client.reader', 'allow r'), MonTimeoutError))
+    expect(error).to.include({ mayHaveExecuted: true, reason: 'caps' })
+    expect(error.hint).to.include('"log w"')
   })
 })
 

@@ -105,10 +105,11 @@ describe('waitForMap()', () => {
   })
 
   it('a waitForMap() timeout hints at the caps that the map requires', async () => {
+    fake.answerPings()
     for (const [map, caps] of [
-      ['osdmap', 'osd r'],
-      ['fsmap', 'mds r'],
-      ['mdsmap.3', 'mds r'],
+      ['osdmap', 'osd r, mon r'],
+      ['fsmap', 'mds r, mon r'],
+      ['mdsmap.3', 'mds r, mon r'],
       ['mgrmap', 'mon r']
     ] as const) {
       const waiting = rejection(fake.client.waitForMap(map, 7, { timeout: 3000 }), MonTimeoutError)

@@ -127,28 +127,15 @@ describe('Pools and their snapshots', () => {
     expect(await taking).to.deep.equal({ epoch: 0 })
   })
 
-  for (const isOurs of [true, false]) {
-    it(`pools.create() ${isOurs ? 'succeeds if the new pool has its' : "rejects with EEXIST if the new pool has another client's"} random target_size_bytes value`, async () => {
-      const creating = pools()
-        .create('new')
-        .catch((error: unknown) => error)
-      await reply('osd pool ls', [data])
-      const { target_size_bytes: mark, ...sent } = commands().at(-1)!
-      expect(sent).to.deep.equal({
-        prefix: 'osd pool create',
-        pool: 'new',
-        pool_type: 'replicated',
-        yes_i_really_mean_it: true
-      })
-      // Both clients get the same reply.
-      await reply('osd pool create', "pool 'new' created")
-      const options = { target_size_bytes: isOurs ? mark : Number(mark) + 1 }
-      await reply('osd pool ls', [data, { ...data, pool_id: 5, pool_name: 'new', options }])
-      if (isOurs) await reply('osd pool set', 'set pool 5 target_size_bytes to 0')
-      else expect(await creating).to.include({ code: 'EEXIST' })
-      if (isOurs) expect(await creating).to.deep.equal({ epoch: 0 })
-    })
-  }
+  it('pools.create() sends one change, and succeeds if another client has created the pool meanwhile', async () => {
+    const creating = pools().create('new')
+    await reply('osd pool ls', [data])
+    await reply('osd pool create', "pool 'new' already exists")
+    expect(await creating).to.deep.equal({ epoch: 0 })
+    expect(commands().slice(1)).to.deep.equal([
+      { prefix: 'osd pool create', pool: 'new', pool_type: 'replicated', yes_i_really_mean_it: true }
+    ])
+  })
 
   it('pools.create() resolves the crushRule id to the name of the rule', async () => {
     const creating = rejection(pools().create('new', { crushRule: 2 }))

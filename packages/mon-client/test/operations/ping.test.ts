@@ -40,7 +40,7 @@ describe('ping()', () => {
     cluster.monitor('b').faults.set({ silentTypes: [2] })
     try {
       const error = await rejection(client.ping('b', { timeout: 50 }), MonTimeoutError)
-      expect(error.message).to.equal('No reply to ping of mon.b within 50 ms')
+      expect(error.message).to.equal('No reply to ping of mon.b within 50 ms: mon.b cannot be reached')
     } finally {
       cluster.monitor('b').faults.clear()
     }
@@ -105,5 +105,19 @@ describe('pingMonitor()', () => {
       dial: (addr, init) => (types.add(addr.type), tcp(addr, init))
     })
     expect([...types]).to.deep.equal(['msgr2'])
+  })
+})
+
+describe('ping() on a cluster without cephx', () => {
+  it('ping() falls back to the authentication method none, as the session has', async () => {
+    const cluster = await createTestCluster({ monitors: 1, auth: 'none' })
+    const config = { auth_client_required: 'cephx, none' }
+    const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey, config })
+    try {
+      expect((await client.ping('a')).mon_status.name).to.equal('a')
+    } finally {
+      await client.close()
+      await cluster.destroy()
+    }
   })
 })

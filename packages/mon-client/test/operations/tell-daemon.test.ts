@@ -9,6 +9,7 @@ import { expect } from 'chai'
 import { tellDaemon } from '../../src/operations/tell-daemon.js'
 import { DaemonProgress } from '../../src/daemons/progress.js'
 import { MonCommandError, MonOutcomeUnknownError, MonSessionError, TargetError } from '../../src/errors.js'
+import { explainTimeout } from '../../src/requests/timeout-cause.js'
 import { settle } from '../support/fake-client.js'
 import { FakeConnection } from '../support/fake-connection.js'
 import { received } from '../support/monmaps.js'
@@ -16,11 +17,22 @@ import { deferred } from '../support/targets.js'
 import type { Ticket } from '@cephwire/auth'
 import type { Message } from '@cephwire/messenger'
 import type { Daemon } from '../../src/daemons/locate.js'
+import type { MonTimeoutInit } from '../../src/errors.js'
 import type { DaemonCommand } from '../../src/operations/tell-daemon.js'
 import type { CommandReply } from '../../src/operations/command.js'
 
 const reply = (r: number, rs = '', output = '', codec = MCommandReply, tid = 1n): Message =>
   received({ ...encodeMessage(codec, { r, rs }), tid, data: Buffer.from(output) })
+
+/** Returns the details of a timeout while the monitor is healthy. */
+function detailsOf(progress: DaemonProgress): Partial<MonTimeoutInit> {
+  const facts = progress.facts(['osd r'])
+  const pingResult = { status: { name: 'a', state: 'leader' } }
+  return {
+    mayHaveExecuted: facts.mayHaveExecuted,
+    ...explainTimeout(facts, { monitor: 'a', attempts: [], pingResult })
+  }
+}
 
 type Attempt = Error | 'silence' | ((connection: FakeConnection) => void)
 
@@ -200,7 +212,7 @@ describe('tellDaemon()', () => {
     const script = new Script(connection => void settle().then(() => connection.destroy()))
     const error = rejection(script.tell())
     await script.clock.advance(500)
-    expect(script.progress.timeoutDetails(() => undefined)).to.include({
+    expect(detailsOf(script.progress)).to.include({
       mayHaveExecuted: true,
       reason: 'unreachable',
       hint: 'osd.0 sent no valid reply: osd.0 closed the connection without replying'
@@ -213,7 +225,7 @@ describe('tellDaemon()', () => {
     const script = new Script(replies(reply(-11, `\u001b[2J${'x'.repeat(5000)}`)))
     const error = rejection(script.tell())
     await script.clock.advance(500)
-    const hint = script.progress.timeoutDetails(() => undefined).hint!
+    const hint = detailsOf(script.progress).hint!
     expect(hint)
       .to.include('osd.0 returned EAGAIN: \\u{1b}[2Jxxx')
       .and.satisfy((text: string) => text.length < 1200)
@@ -289,30 +301,39 @@ describe('tellDaemon()', () => {
 })
 
 describe('DaemonProgress', () => {
-  const explain = () => ({ reason: 'caps', hint: 'no caps' }) as const
+  for (const stage of ['locating', 'authorizing'] as const) {
+    it(`a timeout that falls into the stage "${stage}" of a retry reports the last failure, and not the caps`, () => {
+      const progress = Object.assign(new DaemonProgress(), { daemon: 'osd.0' })
+      const cause = new Error('ECONNREFUSED')
+      progress.stage = 'connecting'
+      progress.failed(cause)
+      progress.stage = stage
+      expect(detailsOf(progress)).to.include({ reason: 'unreachable', cause })
+    })
+  }
 
   it("a tell() timeout reports the state of the monitor session as its cause while the daemon's address is still being looked up", () => {
-    expect(new DaemonProgress().timeoutDetails(explain)).to.deep.equal({ mayHaveExecuted: false, ...explain() })
+    expect(detailsOf(new DaemonProgress())).to.include({ mayHaveExecuted: false, reason: 'caps' })
   })
 
   it('a tell() timeout includes the last connection error in its hint when the daemon is unreachable', () => {
     const progress = new DaemonProgress()
     progress.daemon = 'osd.0'
     progress.stage = 'connecting'
-    expect(progress.timeoutDetails(explain).hint).to.equal('osd.0 cannot be reached')
+    expect(detailsOf(progress).hint).to.equal('osd.0 cannot be reached')
     progress.failed(new Error('ECONNREFUSED'))
-    expect(progress.timeoutDetails(explain)).to.include({
+    expect(detailsOf(progress)).to.include({
       mayHaveExecuted: false,
       reason: 'unreachable',
       hint: 'osd.0 cannot be reached: ECONNREFUSED'
     })
     progress.failed(new Error('\u0007'.repeat(2000)))
-    expect(progress.timeoutDetails(explain).hint).to.equal(`osd.0 cannot be reached: ${'\\u{7}'.repeat(1024)}…`)
+    expect(detailsOf(progress).hint).to.equal(`osd.0 cannot be reached: ${'\\u{7}'.repeat(1024)}…`)
   })
 
   it('a tell() timeout has reason "slow" when the daemon has received the command but not replied', () => {
     const progress = new DaemonProgress()
     Object.assign(progress, { daemon: 'osd.0', stage: 'sent', mayHaveExecuted: true })
-    expect(progress.timeoutDetails(explain)).to.include({ mayHaveExecuted: true, reason: 'slow' })
+    expect(detailsOf(progress)).to.include({ mayHaveExecuted: true, reason: 'slow' })
   })
 })

@@ -4,6 +4,7 @@ import { decodeFront, encodeMessage, MCommand, MCommandReply } from '@cephwire/m
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
+import { DaemonProgress } from '../../src/daemons/progress.js'
 import { MonCommandError, MonOutcomeUnknownError, MonSessionError, MonTimeoutError } from '../../src/errors.js'
 import { tellMonitor } from '../../src/operations/tell.js'
 import { FakeConnection } from '../support/fake-connection.js'
@@ -36,7 +37,13 @@ class Script {
 
   tell(init: Partial<Tell> = {}): Promise<CommandReply> {
     const session = { clock: this.clock } as unknown as MonSessionInit
-    const tell = { command: { prefix: 'version', json: '{"prefix":"version"}' }, input: undefined, fsid: FSID, ...init }
+    const tell = {
+      command: { prefix: 'version', json: '{"prefix":"version"}' },
+      input: undefined,
+      fsid: FSID,
+      progress: new DaemonProgress(),
+      ...init
+    }
     return tellMonitor(target('a'), session, tell, this.giveUp.signal, (_target, _init, signal) => this.#open(signal))
   }
 
@@ -139,7 +146,7 @@ describe('tellMonitor()', () => {
     const silent = new Script('hangs')
     const error = rejection(silent.tell({ retries: 0 }), MonTimeoutError)
     await silent.clock.advance(3000)
-    expect((await error).message).to.equal('No reply to connect to mon.a within 3000 ms')
+    expect((await error).message).to.equal('No reply to connect to mon.a within 3000 ms: mon.a cannot be reached')
   })
 
   for (const cause of [failed, undefined]) {
@@ -160,6 +167,16 @@ describe('tellMonitor()', () => {
     await script.clock.advance(3000)
     script.connections[0]!.destroy(failed)
     expect(await error).to.include({ operation: 'tell mon.a version', cause: failed })
+  })
+
+  it('tellMonitor() rejects with MonOutcomeUnknownError if a change was sent and the later attempts cannot connect', async () => {
+    const script = new Script(() => undefined, failed, failed)
+    const command = { prefix: 'compact', json: '{"prefix":"compact"}' }
+    const error = rejection(script.tell({ command }), MonOutcomeUnknownError)
+    await script.clock.advance(0)
+    script.connections[0]!.destroy(failed)
+    await script.clock.advance(6000)
+    expect(await error).to.include({ mayHaveExecuted: true, retryable: false, cause: failed })
   })
 
   it('tellMonitor() can be aborted while it connects, waits for the reply or waits to retry', async () => {

@@ -90,8 +90,14 @@ describe('createWatch()', () => {
     ] as const
     for (const [iterator, messageOf, last] of small) {
       for (const epoch of [6, 7, 8, 7]) expect(handle(messageOf(epoch))).to.equal(true)
-      expect(await taken<EncodedMap>(iterator)).to.deep.equal({ epoch: 8, bytes: last })
+      const update = (await taken<EncodedMap>(iterator))!
+      expect([update.epoch, update.bytes, update.reset]).to.deep.equal([8, last, undefined])
     }
+  })
+
+  it('a start that does not fit 64 bits is a RangeError, and leaves no subscription', () => {
+    expect(() => watch.mgrmap({ start: 2n ** 64n })).to.throw(RangeError, 'start')
+    expect(subscriptions.names).to.deep.equal([])
   })
 
   it('watch.monmap() yields the latest monmap, decoded', async () => {

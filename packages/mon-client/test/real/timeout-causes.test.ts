@@ -75,10 +75,10 @@ for (const release of releasesUnderTest()) {
           mayHaveExecuted: false
         })
         await Promise.all([
-          expectExplained(client.getVersion('osdmap', { timeout: 1500 }), caps('osd r')),
-          expectExplained(client.getVersion('fsmap', { timeout: 1500 }), caps('mds r')),
-          expectExplained(client.statfs({ timeout: 1500 }), caps('mon r')),
-          expectExplained(client.waitForMap('osdmap', 1, { timeout: 1500 }), caps('osd r'))
+          expectExplained(client.getVersion('osdmap', { timeout: 1500 }), caps('mon r')),
+          expectExplained(client.getVersion('fsmap', { timeout: 1500 }), caps('mon r')),
+          expectExplained(client.statfs({ timeout: 1500 }), caps('pg r')),
+          expectExplained(client.waitForMap('osdmap', 1, { timeout: 1500 }), caps('osd r(, mon r)?'))
         ])
         await client.command('fsid')
       })

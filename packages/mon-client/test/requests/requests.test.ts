@@ -31,13 +31,13 @@ describe('Requests', () => {
       if (session) sent.push(tid!)
       return session
     }
-    const explain = (): TimeoutCause | undefined =>
+    const timedOut = (): TimeoutCause | undefined =>
       session ? undefined : { reason: 'no-session', hint: 'no monitor accepts a session' }
     const ping = (): void => {
       pings++
     }
     drain = () => undefined
-    requests = new Requests({ send, drain: () => drain() }, { explain, ping }, { clock, limit: 4 })
+    requests = new Requests({ send, drain: () => drain() }, { timedOut, ping }, { clock, limit: 4 })
   })
 
   afterEach(() => {
@@ -85,7 +85,7 @@ describe('Requests', () => {
 
   it('a reply that arrived while the event loop was blocked is read before its request times out', async () => {
     let busy = 0
-    const owner = { explain: () => undefined, ping: () => undefined }
+    const owner = { timedOut: () => undefined, ping: () => undefined }
     const own = { ...clock, now: () => clock.now() + busy }
     requests = new Requests({ send: () => true }, owner, { clock: own, limit: 4 })
     const [answered, late] = [run({ timeout: 300 }), settled(run({ timeout: 300 }))]
@@ -103,7 +103,7 @@ describe('Requests', () => {
     let now = 0
     let fire = (): void => undefined
     const setTimer = (_: number, callback: () => void): (() => void) => ((fire = callback), () => undefined)
-    const owner = { explain: () => undefined, ping: () => undefined }
+    const owner = { timedOut: () => undefined, ping: () => undefined }
     requests = new Requests({ send: () => true }, owner, { clock: { ...clock, now: () => now, setTimer }, limit: 4 })
     const late = settled(run({ timeout: 300 }))
     for (now of [360, 480]) fire()
@@ -194,13 +194,9 @@ describe('Requests', () => {
     expect(await one).to.equal('2')
   })
 
-  it('a request with timeoutHints makes the client ping the monitor one second before the deadline, or halfway through a short timeout', async () => {
-    const errors = [
-      run({ timeout: 10_000, timeoutHints: { caps: 'mon r' } }),
-      run({ timeout: 200 }),
-      run({ timeout: 0 })
-    ].map(settled)
-    const short = settled(run({ timeout: 200, timeoutHints: {} }))
+  it('a request makes the client ping the monitor one second before the deadline, or halfway through a short timeout', async () => {
+    const errors = [run({ timeout: 10_000, timeoutHints: { caps: ['mon r'] } }), run({ timeout: 0 })].map(settled)
+    const short = settled(run({ timeout: 200 }))
     await clock.advance(99)
     expect(pings).to.equal(0)
     await clock.advance(1)
@@ -257,7 +253,7 @@ describe('Requests', () => {
   it('Requests expires 2000 requests one after another without scanning all pending requests each time', async () => {
     const many = new Requests(
       { send: () => true },
-      { explain: () => undefined, ping: () => undefined },
+      { timedOut: () => undefined, ping: () => undefined },
       { clock, limit: 2000 }
     )
     const request = {
@@ -315,7 +311,7 @@ describe('Requests', () => {
     const full = await rejection(run())
     expect(full).to.be.instanceOf(MonClientFullError)
     expect(full).to.include({ limit: 4, retryable: true })
-    const shared = requests.waitFor({ operation: 'shared' }, () => Promise.resolve())
+    const shared = requests.countDuring({ operation: 'shared' }, () => Promise.resolve())
     expect(await rejection(shared)).to.be.instanceOf(MonClientFullError)
     requests.handleReply(1n, reply(1n))
     const next = run()
@@ -350,17 +346,19 @@ describe('Requests', () => {
   })
 
   for (const shared of ['signal', 'deadline']) {
-    it(`a request behind a suspect is not sent when their common ${shared} ends both`, async () => {
+    it(`a request behind one that was sent alone is not sent when their common ${shared} ends both`, async () => {
       const stop = new AbortController()
       const options = { signal: stop.signal, timeout: 100 }
-      const suspect = settled(run(options))
-      requests.sessionLost(new Error('lost'))
-      requests.sessionOpened()
+      const oldest = settled(run(options))
+      for (let i = 0; i < 2; i++) {
+        requests.sessionLost(new Error('lost'))
+        requests.sessionOpened()
+      }
       const behind = settled(run(options))
       if (shared === 'signal') stop.abort()
       await clock.advance(1000)
-      await Promise.all([suspect, behind])
-      expect(sent).to.deep.equal([1n, 1n])
+      await Promise.all([oldest, behind])
+      expect(sent).to.deep.equal([1n, 1n, 1n])
     })
   }
 

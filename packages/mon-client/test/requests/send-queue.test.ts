@@ -1,11 +1,10 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { decodeFront, MMonCommand, MMonSubscribe } from '@cephwire/messages'
+import { decodeFront, MMonCommand } from '@cephwire/messages'
 import { ConnectionFaultError, FrameTooLargeError } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { MonClientClosedError, MonOutcomeUnknownError } from '../../src/errors.js'
-import { MAX_SESSIONS_ENDED } from '../../src/requests/send-queue.js'
+import { MonClientClosedError, MonOutcomeUnknownError, MonTimeoutError } from '../../src/errors.js'
 import { Requests } from '../../src/requests/requests.js'
 import { replyToCommand } from '../kernel-parity/support/replies.js'
 import { Peers } from '../kernel-parity/support/peers.js'
@@ -32,7 +31,7 @@ class Harness {
     const { clock } = this
     this.requests = new Requests(
       { send },
-      { explain: () => undefined, ping: () => undefined },
+      { timedOut: () => undefined, ping: () => undefined },
       { clock, limit: 20_000 }
     )
   }
@@ -51,14 +50,11 @@ class Harness {
    * Runs one session after another until no request is pending.
    * @param ends returns the error with which a request ends the session, or undefined to reply to it
    */
-  async play(
-    ends: (tid: bigint) => Error | undefined | Promise<Error | undefined>,
-    isHuntClean: () => boolean = () => true
-  ): Promise<void> {
+  async play(ends: (tid: bigint) => Error | undefined | Promise<Error | undefined>): Promise<void> {
     for (; this.requests.size > 0 && this.sessions < 1000; this.sessions++) {
       this.#received = []
       this.#cause = undefined
-      this.requests.sessionOpened({ hadConnectionFaults: !isHuntClean() })
+      this.requests.sessionOpened()
       while (this.#cause === undefined && this.#received.length > 0) {
         const tid = this.#received.shift()!
         this.#cause = await ends(tid)
@@ -78,7 +74,7 @@ const clockTurn = (): Promise<void> => new Promise(resolve => setImmediate(resol
 const reset = new ConnectionFaultError('The peer closed the connection')
 const tooLarge = (tid: bigint): Error => Object.assign(new FrameTooLargeError('Data', 70_000_000, 67_108_864), { tid })
 
-describe('Poison request isolation', () => {
+describe('Requests after lost sessions', () => {
   let harness: Harness
 
   beforeEach(() => (harness = new Harness()))
@@ -87,38 +83,32 @@ describe('Poison request isolation', () => {
     expect(harness.clock.sleepers).to.equal(0)
   })
 
-  for (const [name, ends, maxSessions] of [
-    ['that monitors drop', () => reset, MAX_SESSIONS_ENDED],
-    ['whose reply is too large', tooLarge, 1]
-  ] as const) {
-    for (const poisonTid of [1n, 5n, 10n]) {
-      it(`when request ${poisonTid} of ten is a request ${name}, only that request fails and the other nine succeed`, async () => {
-        const all = Array.from({ length: 10 }, (_, i) => harness.run({ operation: `command ${i + 1}` }))
-        const outcomes = Promise.allSettled(all)
-        await harness.play(tid => (tid === poisonTid ? ends(tid) : undefined))
-        const rejected = (await outcomes).flatMap((outcome, i) => (outcome.status === 'rejected' ? [i + 1] : []))
-        expect(rejected).to.deep.equal([Number(poisonTid)])
-        const error = await rejection(all[Number(poisonTid) - 1]!, MonOutcomeUnknownError)
-        expect(error).to.include({ sessions: maxSessions, mayHaveExecuted: true, operation: `command ${poisonTid}` })
-        expect(error.message).to.include(`ended right after command ${poisonTid}`)
-        expect(error.message).to.include(ends(poisonTid).message)
-        expect(harness.sessions).to.be.at.most(maxSessions + 4)
-      })
-    }
+  for (const large of [1, 5, 10]) {
+    it(`when the reply to request ${large} of ten is too large, only that request fails and the other nine succeed`, async () => {
+      const all = Array.from({ length: 10 }, (_, i) => harness.run({ operation: `command ${i + 1}` }))
+      const outcomes = Promise.allSettled(all)
+      await harness.play(tid => (tid === BigInt(large) ? tooLarge(tid) : undefined))
+      const rejected = (await outcomes).flatMap((outcome, i) => (outcome.status === 'rejected' ? [i + 1] : []))
+      expect(rejected).to.deep.equal([large])
+      const error = await rejection(all[large - 1]!, MonOutcomeUnknownError)
+      expect(error).to.include({ mayHaveExecuted: true, operation: `command ${large}` })
+      expect(error.message).to.include(`not sent again: ${tooLarge(0n).message}`)
+      expect(harness.sessions).to.equal(large === 10 ? 1 : 2)
+    })
   }
 
-  it('no request is blamed for lost sessions when a monitor without a quorum drops each session after a second', async () => {
+  it('a request is not rejected, however many sessions end right after it was sent', async () => {
     const waiting = harness.run()
     for (let i = 0; i < 60; i++) {
       harness.requests.sessionOpened()
-      await harness.clock.advance(1000)
+      await harness.clock.advance(1)
       harness.requests.sessionLost(reset)
     }
     await harness.play(() => undefined)
     expect(await waiting).to.equal('answer 1')
   })
 
-  it('a slow request that is suspected of killing sessions does not block the other requests indefinitely', async () => {
+  it('after two sessions without a reply the oldest request is sent alone, and the others follow within 250 ms', async () => {
     const sent = new Set<bigint>()
     const never = Array.from({ length: 100 }, () => harness.run().catch(() => undefined))
     for (let i = 0; i < 2; i++) {
@@ -131,14 +121,14 @@ describe('Poison request isolation', () => {
     }
     harness.requests.sessionOpened()
     expect(sent.size).to.equal(1)
-    await harness.clock.advance(7000)
+    await harness.clock.advance(250)
     unsubscribe('ceph:mon:request:sent', note)
     expect(sent.size).to.equal(100)
     harness.requests.rejectAll(new MonClientClosedError())
     await Promise.all(never)
   })
 
-  it('aborting a suspected poison request lets the requests behind it be sent immediately', async () => {
+  it('aborting the request that was sent alone lets the requests behind it be sent immediately', async () => {
     const stop = new AbortController()
     const bad = rejection(harness.run({ signal: stop.signal }))
     for (let i = 0; i < 3; i++) {
@@ -154,7 +144,7 @@ describe('Poison request isolation', () => {
     expect(await good).to.equal('answer 2')
   })
 
-  it('poison request isolation never reorders requests, whichever sessions are lost', async () => {
+  it('requests are never reordered, whichever sessions are lost', async () => {
     for (let seed = 1; seed <= 100; seed++) {
       const random = seeded(seed)
       harness = new Harness()
@@ -165,75 +155,24 @@ describe('Poison request isolation', () => {
         last = { session: harness.sessions, tid }
         if (random() < 0.7) return undefined
         // Called during the hunt that follows.
-        if (calls.length < 20) setImmediate(() => calls.push(harness.run().catch(() => 'given up')))
+        if (calls.length < 20) setImmediate(() => calls.push(harness.run().catch(() => 'closed')))
         return reset
       })
       await Promise.allSettled(calls)
     }
   })
 
-  it('a read-only poison request rejects with mayHaveExecuted: false', async () => {
+  it('a read whose reply is too large rejects with mayHaveExecuted: false', async () => {
     const pings = rejection(harness.run({ readOnly: true }), MonOutcomeUnknownError)
-    await harness.play(() => reset)
+    await harness.play(tooLarge)
     expect(await pings).to.include({ mayHaveExecuted: false })
-  })
-
-  it('one poison request among 10,000 is identified in fewer than 20 sessions', async () => {
-    const poisonTid = 7777n
-    const outcomes = Promise.allSettled(Array.from({ length: 10_000 }, () => harness.run()))
-    await harness.play(tid => (tid === poisonTid ? reset : undefined))
-    const rejected = (await outcomes).filter(({ status }) => status === 'rejected')
-    expect(rejected).to.have.lengthOf(1)
-    expect(harness.sessions).to.be.lessThan(20)
-  })
-
-  it('a poison request does not starve later requests, even with unrelated connection faults', async () => {
-    const random = seeded(11)
-    const bad = harness.run()
-    const answered = Array.from({ length: 5 }, async () => {
-      for (let i = 0; i < 10; i++) await harness.run()
-    })
-    const outcome = rejection(bad, MonOutcomeUnknownError)
-    await harness.play(
-      tid => (tid === 1n ? reset : undefined),
-      () => random() < 0.9
-    )
-    await Promise.all(answered)
-    expect(await outcome).to.include({ cause: reset })
-  })
-
-  it('a slow request is not blamed for lost sessions when each session lasts longer than three seconds', async () => {
-    const slow = harness.run()
-    for (let i = 0; i < 20; i++) {
-      harness.requests.sessionOpened()
-      await harness.clock.advance(3001)
-      harness.requests.sessionLost(reset)
-    }
-    await harness.play(() => undefined)
-    expect(await slow).to.equal('answer 1')
-  })
-
-  it('no request is blamed for lost sessions on a network that randomly drops sessions and connection attempts', async () => {
-    for (let seed = 1; seed <= 100; seed++) {
-      const random = seeded(seed)
-      const breaks = (): boolean => random() < 1 / 7
-      harness = new Harness()
-      const callers = Array.from({ length: 10 }, async () => {
-        for (let i = 0; i < 10; i++) await harness.run()
-      })
-      await harness.play(
-        () => (breaks() ? reset : undefined),
-        () => random() < 0.5
-      )
-      await Promise.all(callers)
-    }
   })
 })
 
 describe('A client with a command that makes every monitor drop the session', () => {
   const log = (text: string): Command<'log'> => ({ prefix: 'log', logtext: [text] })
 
-  it('a command that makes monitors drop the session rejects with MonOutcomeUnknownError, and nine other commands succeed within three seconds', async () => {
+  it('a command that makes monitors drop the session is resent until its timeout, and the later commands then succeed', async () => {
     const peers = await Peers.start()
     peers.on(MMonCommand.type, (message, connection) => {
       if (decodeFront(MMonCommand, message).cmd[0]!.includes('bad')) connection.drop()
@@ -243,48 +182,13 @@ describe('A client with a command that makes every monitor drop the session', ()
     await peers.clock.advance(10_000)
     peers.dials.length = 0
     const began = peers.clock.now()
-    const bad = rejection(client.command(log('bad')), MonOutcomeUnknownError)
+    const bad = rejection(client.command(log('bad'), { timeout: 2000 }), MonTimeoutError)
     const others = Array.from({ length: 9 }, (_, i) => client.command(log(`good ${i}`)))
     await peers.clock.run(Promise.all(others))
     const error = await peers.clock.run(bad)
     expect(peers.clock.now() - began).to.be.lessThan(3000)
-    expect(error).to.include({ mayHaveExecuted: true, sessions: MAX_SESSIONS_ENDED })
-    expect(error.cause).to.be.instanceOf(ConnectionFaultError)
-    expect(peers.inboxOf(MMonCommand.type).filter(({ message }) => message.tid === 1n)).to.have.length.of.at.most(
-      MAX_SESSIONS_ENDED + 2
-    )
-    await peers.stop()
-  })
-
-  it('a command is given up only after eight sessions if a handshake has recently broken off', async () => {
-    const peers = await Peers.start({ names: ['a'] })
-    let handshakes = 0
-    peers.on(MMonSubscribe.type, (message, connection) => {
-      if (++handshakes === 1) connection.drop()
-      else peers.replyToSubscribe(message, connection)
-    })
-    peers.on(MMonCommand.type, (_, connection) => connection.drop())
-    const client = await peers.connect()
-    const began = peers.clock.now()
-    const error = await peers.clock.run(rejection(client.command(log('bad')), MonOutcomeUnknownError))
-    expect(error).to.include({ sessions: 8 })
-    expect(peers.clock.now() - began).to.be.lessThan(3000)
-    await peers.stop()
-  })
-
-  it('ten commands succeed within five seconds although three earlier commands make monitors drop the session', async () => {
-    const peers = await Peers.start()
-    peers.on(MMonCommand.type, (message, connection) => {
-      if (decodeFront(MMonCommand, message).cmd[0]!.includes('bad')) connection.drop()
-      else replyToCommand(message, connection)
-    })
-    const client = await peers.connect()
-    await peers.clock.advance(10_000)
-    const began = peers.clock.now()
-    const bad = Array.from({ length: 3 }, () => rejection(client.command(log('bad')), MonOutcomeUnknownError))
-    await peers.clock.run(Promise.all(Array.from({ length: 10 }, (_, i) => client.command(log(`good ${i}`)))))
-    expect(peers.clock.now() - began).to.be.lessThan(5000)
-    await peers.clock.run(Promise.all(bad))
+    expect(error).to.include({ mayHaveExecuted: true })
+    expect(peers.inboxOf(MMonCommand.type).filter(({ message }) => message.tid === 1n)).to.have.length.within(10, 40)
     await peers.stop()
   })
 })

@@ -5,11 +5,11 @@ import { FsidMismatchError, MonSessionError } from '../../src/errors.js'
 import { explainTimeout } from '../../src/requests/timeout-cause.js'
 import type { MonHuntAttempt } from '../../src/errors.js'
 import type { TimeoutHints } from '../../src/requests/request.js'
-import type { PingResult, RequestFacts, TimeoutCause, SessionState } from '../../src/requests/timeout-cause.js'
+import type { PingResult, CallFacts, TimeoutCause, SessionState } from '../../src/requests/timeout-cause.js'
 
 const [A, B] = ['v2:10.0.0.1:3300/0', 'v2:10.0.0.1:3301/0']
 
-const request = (hints: TimeoutHints = {}, attempts = 1): RequestFacts => ({ operation: 'x', hints, attempts })
+const request = (hints: TimeoutHints = {}, attempts = 1): CallFacts => ({ hints, wasSent: attempts > 0 })
 const pingResult = (init: Partial<PingResult> = {}): PingResult => ({
   status: { name: 'a', state: 'leader' },
   ...init
@@ -20,7 +20,8 @@ describe('explainTimeout()', () => {
     const explain = (hints: TimeoutHints, found?: PingResult): TimeoutCause | undefined =>
       explainTimeout(request(hints), { monitor: 'a', attempts: [], pingResult: found })
 
-    it('explainTimeout() returns undefined when there is neither a ping result nor a timeout hint', () => {
+    it('explainTimeout() returns undefined without a ping result, even if the request needs caps', () => {
+      expect(explain({ caps: ['mon r'] })).to.equal(undefined)
       expect(explain({})).to.equal(undefined)
     })
 
@@ -32,7 +33,7 @@ describe('explainTimeout()', () => {
     })
 
     it('explainTimeout() reports "no-quorum" rather than "caps" when the monitor is out of the quorum', () => {
-      const hints = { caps: 'mon r' }
+      const hints = { caps: ['mon r'] }
       for (const state of ['probing', 'electing', 'synchronizing', 'shutdown', 'undefined']) {
         expect(explain(hints, pingResult({ status: { name: 'b', state } }))).to.deep.equal({
           reason: 'no-quorum',
@@ -53,8 +54,8 @@ describe('explainTimeout()', () => {
 
     it('explainTimeout() reports "caps" with the required caps and any alternative cause', () => {
       const hint = 'monitors do not reply to a client without the caps "mon r"'
-      expect(explain({ caps: 'mon r' })).to.deep.equal({ reason: 'caps', hint })
-      expect(explain({ caps: 'mon r', otherwise: 'there is no pool 9' }, pingResult())).to.deep.equal({
+      expect(explain({ caps: ['mon r'] }, pingResult())).to.deep.equal({ reason: 'caps', hint })
+      expect(explain({ caps: ['mon r'], otherwise: 'there is no pool 9' }, pingResult())).to.deep.equal({
         reason: 'caps',
         hint: `${hint}, or there is no pool 9`
       })
@@ -75,7 +76,7 @@ describe('explainTimeout()', () => {
       attempts: readonly MonHuntAttempt[],
       init: Partial<SessionState> & { sent?: number } = {}
     ): unknown =>
-      explainTimeout(request({ caps: 'mon r' }, init.sent ?? 1), {
+      explainTimeout(request({ caps: ['mon r'] }, init.sent ?? 1), {
         monitor: undefined,
         pingResult: undefined,
         ...init,

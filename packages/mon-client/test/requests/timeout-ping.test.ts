@@ -4,10 +4,10 @@ import { MonClientClosedError } from '../../src/errors.js'
 import { TimeoutPing } from '../../src/requests/timeout-ping.js'
 import { explainTimeout } from '../../src/requests/timeout-cause.js'
 import type { Message } from '@cephwire/messenger'
-import type { RequestFacts } from '../../src/requests/timeout-cause.js'
+import type { CallFacts } from '../../src/requests/timeout-cause.js'
 import type { TimeoutCause } from '../../src/requests/timeout-cause.js'
 
-const facts: RequestFacts = { operation: 'command fsid', hints: {}, attempts: 1 }
+const facts: CallFacts = { wasSent: true }
 const pingReply = (name: string, state: string): unknown => ({ health: {}, mon_status: { name, state } })
 const turn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
@@ -21,6 +21,7 @@ class Harness {
   signal: AbortSignal | undefined
   readonly session = {
     send: () => this.hasSession && this.pings.push('ping') > 0,
+    stalled: () => undefined,
     monitor: undefined,
     attempts: []
   }
@@ -66,6 +67,8 @@ describe('TimeoutPing', () => {
   it('TimeoutPing.handle() accepts a ping reply only after a ping was sent', () => {
     expect(harness.reply(pingReply('a', 'leader'))).to.equal(false)
     harness.explainer.ping()
+    expect(harness.explain('a')).to.equal(undefined)
+    harness.now = 500
     expect(harness.explain('a')).to.deep.include({ reason: 'stalled' })
     expect(harness.reply(pingReply('a', 'probing'))).to.equal(true)
     expect(harness.explain('a')).to.deep.equal(noQuorum('a', 'probing'))
@@ -154,6 +157,8 @@ describe('TimeoutPing', () => {
     expect(harness.explain('a')).to.deep.equal(noQuorum('a', 'electing'))
     harness.now = 2001
     harness.explainer.ping()
+    expect(harness.explain('a')).to.deep.equal(noQuorum('a', 'electing'))
+    harness.now = 3001
     expect(harness.explain('a')).to.deep.include({ reason: 'stalled' })
   })
 })

@@ -49,7 +49,7 @@ describe('Backoff', () => {
     expect(backoff.interval).to.equal(3000)
   })
 
-  it('Backoff delays reconnects exponentially while sessions flap and resets the delay after a stable session', async () => {
+  it('Backoff waits the retry delay from the second short session on, and resets the delay after a stable session', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
     const delays = [backoff.reconnectDelay]
@@ -59,47 +59,23 @@ describe('Backoff', () => {
       backoff.sessionLost()
       delays.push(backoff.reconnectDelay)
     }
-    expect(delays).to.deep.equal([0, 0, 200, 200, 400, 800, 1600, 3000, 3000])
+    expect(delays).to.deep.equal([0, 0, 25, 25, 25, 25, 25, 25, 25])
     backoff.sessionOpened()
     await clock.advance(3000)
     backoff.sessionLost()
     expect(backoff.reconnectDelay).to.equal(0)
   })
 
-  it('Backoff delays a reconnect only after two consecutive sessions without a reply', () => {
-    const backoff = new Backoff(hunting, createFakeClock(), 10_000)
-    const delays = [true, true, false, true, false, false].map(hadReplies => {
-      backoff.sessionOpened()
-      backoff.sessionLost({ hadReplies })
-      return backoff.reconnectDelay
-    })
-    expect(delays).to.deep.equal([0, 0, 0, 0, 0, 200])
-  })
-
-  it('Backoff allows about 40 sessions in the first five seconds when both handshakes and sessions keep dropping', async () => {
+  it('Backoff allows about 40 sessions in the first five seconds when sessions keep dropping', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
     let sessions = 0
     for (; clock.now() < 5000; sessions++) {
-      await clock.advance(backoff.reconnectDelay + 10)
-      backoff.sessionOpened({ hadConnectionFaults: true })
+      await clock.advance(backoff.reconnectDelay)
+      backoff.sessionOpened()
       backoff.sessionLost()
     }
     expect(sessions).to.be.within(35, 45)
-  })
-
-  it('Backoff delays reconnects by 50 ms only after 20 consecutive short sessions that delivered replies', async () => {
-    const clock = createFakeClock()
-    const backoff = new Backoff(hunting, clock, 10_000)
-    for (let i = 1; i < 40; i++) {
-      backoff.startInterval()
-      await clock.advance(1000)
-      backoff.sessionOpened()
-      await clock.advance(10)
-      backoff.sessionLost({ hadReplies: true })
-      expect(backoff.reconnectDelay).to.equal(i <= 20 ? 0 : 50)
-      expect(backoff.interval).to.equal(3000)
-    }
   })
 
   it('Backoff retries a dropped connection after 25 to 500 ms, with ±50% jitter', async () => {

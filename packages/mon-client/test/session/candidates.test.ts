@@ -1,8 +1,14 @@
+import { promises as dns } from 'node:dns'
+import { syncBuiltinESMExports } from 'node:module'
 import { createFakeClock } from '@cephwire/messenger/testing'
+import { connect, MonHuntError, pingMonitor } from '@cephwire/mon-client'
+import { createTestMonitor } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { Candidates } from '../../src/session/candidates.js'
 import type { EntityAddrType } from '@cephwire/codec'
 import type { FakeClock } from '@cephwire/messenger/testing'
+import type { TestCluster } from '@cephwire/test-monitor'
 import type { MonTarget } from '../../src/session/targets.js'
 
 const at = (name: string, type: EntityAddrType = 'msgr2'): MonTarget => ({
@@ -60,5 +66,37 @@ describe('Candidates', () => {
     expect(shown(await candidates.next(signal))).to.include('c msgr2')
     configured = () => Promise.reject(new Error('no such name'))
     expect(shown(await candidates.next(signal))).to.include('c msgr2')
+  })
+})
+
+describe('A name in mon_host for which DNS does not answer', () => {
+  const { lookup } = dns
+  let cluster: TestCluster
+
+  function setLookup(lookup: unknown): void {
+    Object.assign(dns, { lookup })
+    syncBuiltinESMExports()
+  }
+
+  before(async () => {
+    cluster = await createTestMonitor()
+    setLookup((name: string) =>
+      name === 'slow.test' ? new Promise(() => undefined) : Promise.resolve([{ address: '127.0.0.1' }])
+    )
+  })
+  after(() => {
+    setLookup(lookup)
+    return cluster.destroy()
+  })
+
+  it('a slow name holds up neither connect() nor pingMonitor() if another name has an address', async () => {
+    const options = { monHost: `slow.test,v2:fast.test:${cluster.monitor('a').v2Addr.port}`, key: cluster.adminKey }
+    await (await connect(options)).close()
+    expect((await pingMonitor('a', options)).mon_status.name).to.equal('a')
+  })
+
+  it('the timeout of connect() names the host for which DNS has not answered', async () => {
+    const connecting = connect({ monHost: 'slow.test', key: cluster.adminKey, connectTimeout: 20 })
+    expect((await rejection(connecting, MonHuntError)).message).to.include('DNS has not answered for "slow.test"')
   })
 })

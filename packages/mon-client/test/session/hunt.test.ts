@@ -292,7 +292,7 @@ describe('hunt()', () => {
       () => Promise.resolve('x'),
       { backoff, failFast: false }
     )
-    await h.clock.advance(199)
+    await h.clock.advance(24)
     expect(h.opened).to.deep.equal([])
     await h.clock.advance(1)
     expect(await h.result).to.equal('x')

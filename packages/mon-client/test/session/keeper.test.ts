@@ -146,7 +146,7 @@ describe('SessionKeeper', () => {
     }
     await keeper.open(never)
     await clock.advance(10_000)
-    expect(opened.length).to.be.within(5, 9)
+    expect(opened.length).to.be.within(45, 55)
   })
 
   it('SessionKeeper yields to the event loop within a backlog of osdmaps, and keeps the order of messages', async () => {
@@ -209,15 +209,12 @@ describe('SessionKeeper', () => {
     expect(keeper.state).to.equal('have_session')
   })
 
-  it('SessionKeeper keeps hunting through a DNS outage when there is no monmap', async () => {
+  it('SessionKeeper uses the last resolved addresses during a DNS outage when there is no monmap', async () => {
     await keeper.open(never)
     bootstrap = () => Promise.reject(new Error('ENOTFOUND'))
     connections[0]!.destroy(new Error('reset'))
-    await clock.advance(10_000)
-    expect(keeper.state).to.equal('hunting')
-    expect(keeper.attempts.at(-1)).to.have.property('addr', 'mon_host')
-    bootstrap = () => Promise.resolve([target('a')])
-    await clock.advance(30_000)
+    await settle()
+    expect(connections).to.have.lengthOf(2)
     expect(keeper.state).to.equal('have_session')
   })
 

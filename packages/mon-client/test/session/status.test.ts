@@ -6,6 +6,14 @@ import type { MonClientStatus } from '../../src/diagnostics.js'
 const session = (monitor: string): MonClientStatus => ({ state: 'have_session', monitor, addr: '', globalId: 1n })
 
 describe('StatusStream', () => {
+  it('return() ends a reader of the states while its next() is pending', async () => {
+    const reader = new StatusStream({}).read()
+    await reader.next()
+    const pending = reader.next()
+    await reader.return()
+    expect((await pending).done).to.equal(true)
+  })
+
   it('StatusStream yields the current state and each change to every reader, and ends after the "closed" state', async () => {
     const stream = new StatusStream({})
     const read = async (): Promise<string[]> => {

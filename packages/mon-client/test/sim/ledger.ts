@@ -1,7 +1,6 @@
 import { getEventListeners } from 'node:events'
 import { CephError } from '@cephwire/codec'
 import { MonClientClosedError, MonCommandError, MonOutcomeUnknownError, MonTimeoutError } from '../../src/errors.js'
-import { MAX_SESSIONS_ENDED } from '../../src/requests/send-queue.js'
 import type { MonClient } from '../../src/index.js'
 import type { SimProcess } from './process.js'
 
@@ -193,10 +192,7 @@ export class Ledger {
       return 'timeout'
     }
     if (error instanceof MonOutcomeUnknownError) {
-      // Enough consecutive sessions may end by chance right after a request that it is rejected as poison.
-      if (resend !== false && (error.sessions ?? 0) < MAX_SESSIONS_ENDED) {
-        this.#wrong(entry, 'outcome unknown, but it may be sent again')
-      }
+      if (resend !== false) this.#wrong(entry, 'outcome unknown, but it may be sent again')
       return 'unknown'
     }
     if (error instanceof MonCommandError) {

@@ -21,11 +21,8 @@ export type RequestCall = Exclude<ClientCall, { kind: 'close' | 'watch' }>
 
 /** Maximum time for a reply in the absence of faults, in addition to the command's work and the network latency. */
 const REPLY_LIMIT_MS = 100
-/**
- * Allowance for poison request isolation, which delays requests after repeated session losses. See
- * src/requests/send-queue.ts.
- */
-const ISOLATION_DELAY_MS = 3000
+/** Time for which a new session may send only the oldest request. See src/requests/send-queue.ts. */
+const HEAD_START_MS = 250
 /** Maximum time to close a connection. */
 const CLOSE_LIMIT_MS = 500
 /** Allowance for `log()`, which polls the cluster log when an MLogAck is missing. */
@@ -190,7 +187,7 @@ export class RequestIssuer {
     const { clock, sim, setup, sessionSince } = this.#init
     return issuedAt => {
       const sentAt = Math.max(issuedAt, sessionSince(client))
-      const limit = REPLY_LIMIT_MS + 10 * setup.latency[1] + (sentAt > issuedAt ? ISOLATION_DELAY_MS : 0)
+      const limit = REPLY_LIMIT_MS + 10 * setup.latency[1] + (sentAt > issuedAt ? HEAD_START_MS : 0)
       return sim.faultFreeSince > sentAt || clock.now() - sentAt <= work + limit
     }
   }

@@ -95,13 +95,18 @@ const shown = ({ epoch, maps, incrementals }: EncodedOsdMaps): string =>
 describe('OSDMapBuffer', () => {
   const put = (buffer: OsdMapBuffer, full: readonly number[], incremental: readonly number[]): boolean =>
     buffer.put(osdMaps(full, incremental))
+  const afterFirstMap = (): OsdMapBuffer => {
+    const buffer = new OsdMapBuffer()
+    put(buffer, [1], [])
+    return buffer
+  }
   const taken = (buffer: OsdMapBuffer): string | undefined => {
     const update = buffer.take()
     return update === undefined ? undefined : shown(update)
   }
 
   it('OSDMapBuffer yields a full map, then each incremental once', () => {
-    const buffer = new OsdMapBuffer(0)
+    const buffer = new OsdMapBuffer()
     expect(buffer.waiting).to.equal(false)
     expect(put(buffer, [5], [])).to.equal(true)
     expect(taken(buffer)).to.equal('5| to 5')
@@ -113,7 +118,7 @@ describe('OSDMapBuffer', () => {
   })
 
   it('OSDMapBuffer merges unread maps into one update, in epoch order', () => {
-    const buffer = new OsdMapBuffer(0)
+    const buffer = new OsdMapBuffer()
     put(buffer, [5], [])
     put(buffer, [], [7, 6])
     put(buffer, [], [7, 8])
@@ -121,7 +126,7 @@ describe('OSDMapBuffer', () => {
   })
 
   it('OSDMapBuffer passes the encoded maps through unchanged', () => {
-    const buffer = new OsdMapBuffer(0)
+    const buffer = new OsdMapBuffer()
     put(buffer, [5], [6])
     expect(buffer.take()).to.deep.equal({
       epoch: 6,
@@ -130,27 +135,15 @@ describe('OSDMapBuffer', () => {
     })
   })
 
-  it('OSDMapBuffer with a start epoch accepts incrementals without a full map', () => {
-    const buffer = new OsdMapBuffer(6)
-    expect(put(buffer, [], [6, 7])).to.equal(true)
-    expect(taken(buffer)).to.equal('|6,7 to 7')
-  })
-
-  it('OSDMapBuffer with a start epoch accepts a later full map if that epoch was trimmed', () => {
-    const buffer = new OsdMapBuffer(6)
-    expect(put(buffer, [9], [10])).to.equal(true)
-    expect(taken(buffer)).to.equal('9|10 to 10')
-  })
-
   it('OSDMapBuffer discards earlier maps when a newer full map arrives', () => {
-    const buffer = new OsdMapBuffer(0)
+    const buffer = new OsdMapBuffer()
     put(buffer, [5], [6, 7])
     expect(put(buffer, [9], [8, 9, 10])).to.equal(true)
     expect(taken(buffer)).to.equal('9|10 to 10')
   })
 
   it('OSDMapBuffer keeps the newest of several full maps, and ignores those that it already has', () => {
-    const buffer = new OsdMapBuffer(0)
+    const buffer = new OsdMapBuffer()
     put(buffer, [3, 5, 4], [])
     expect(taken(buffer)).to.equal('5| to 5')
     put(buffer, [4, 5], [])
@@ -158,7 +151,7 @@ describe('OSDMapBuffer', () => {
   })
 
   it('OSDMapBuffer reports a gap when an epoch is missing, and resumes with the next full map', () => {
-    const buffer = new OsdMapBuffer(0)
+    const buffer = new OsdMapBuffer()
     put(buffer, [5], [])
     expect(put(buffer, [], [7])).to.equal(false)
     expect(buffer.waiting).to.equal(false)
@@ -169,20 +162,20 @@ describe('OSDMapBuffer', () => {
   })
 
   it('OSDMapBuffer reports a gap when an incremental arrives before any full map', () => {
-    expect(put(new OsdMapBuffer(0), [], [7])).to.equal(false)
+    expect(put(new OsdMapBuffer(), [], [7])).to.equal(false)
   })
 
   it('OSDMapBuffer requires a full map instead of buffering more than 1000 incrementals', () => {
-    const buffer = new OsdMapBuffer(1)
-    for (let epoch = 1; epoch <= 1000; epoch++) expect(put(buffer, [], [epoch])).to.equal(true)
-    expect(put(buffer, [], [1001])).to.equal(false)
+    const buffer = afterFirstMap()
+    for (let epoch = 2; epoch <= 1001; epoch++) expect(put(buffer, [], [epoch])).to.equal(true)
+    expect(put(buffer, [], [1002])).to.equal(false)
     expect(buffer.waiting).to.equal(false)
     expect(put(buffer, [1001], [])).to.equal(true)
     expect(taken(buffer)).to.equal('1001| to 1001')
   })
 
   it('OSDMapBuffer counts only unread incrementals towards its limit', () => {
-    const buffer = new OsdMapBuffer(1)
+    const buffer = afterFirstMap()
     for (let epoch = 1; epoch <= 3000; epoch++) {
       expect(put(buffer, [], [epoch]), `epoch ${epoch}`).to.equal(true)
       if (epoch % 900 === 0) buffer.take()
@@ -190,20 +183,20 @@ describe('OSDMapBuffer', () => {
   })
 
   it('OSDMapBuffer requires a full map instead of buffering more than 64 MiB of incrementals', () => {
-    const buffer = new OsdMapBuffer(1)
+    const buffer = afterFirstMap()
     const large = Buffer.alloc(32 * 1024 * 1024)
     const putLarge = (epoch: number): boolean =>
       buffer.put({
         version: BigInt(epoch),
         value: { epoch, maps: new Map(), incrementals: new Map([[epoch, large]]) }
       })
-    expect([putLarge(1), putLarge(2), putLarge(3)]).to.deep.equal([true, true, false])
+    expect([putLarge(2), putLarge(3), putLarge(4)]).to.deep.equal([true, true, false])
     put(buffer, [3], [])
     expect([putLarge(4), putLarge(5)]).to.deep.equal([true, true])
   })
 
   it('OSDMapBuffer accepts a full map larger than 64 MiB', () => {
-    const buffer = new OsdMapBuffer(0)
+    const buffer = new OsdMapBuffer()
     const large = Buffer.alloc(65 * 1024 * 1024)
     expect(
       buffer.put({ version: 1n, value: { epoch: 1, maps: new Map([[1, large]]), incrementals: new Map() } })

@@ -61,10 +61,10 @@ describe('LogBuffer', () => {
     expect(buffer.take()).to.equal(undefined)
   })
 
-  it('LogBuffer yields an entry unchanged, with lost: 0', () => {
+  it('LogBuffer yields an entry with the version of its message, and with lost: 0', () => {
     const buffer = bufferOf()
     put(buffer, entry('a'))
-    expect(buffer.take()).to.deep.equal({ ...entry('a'), lost: 0 })
+    expect(buffer.take()).to.deep.equal({ ...entry('a'), version: 1n, lost: 0 })
   })
 
   it('LogBuffer drops the oldest entries when full, and reports their count once', () => {

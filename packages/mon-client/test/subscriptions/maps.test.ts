@@ -139,14 +139,13 @@ describe('Map feeds', () => {
     )
   })
 
-  it('every map subscription except the osdmap delivers complete snapshots', () => {
+  it('every map subscription except the osdmap and health delivers snapshots that can be cached', () => {
     const snapshots = Object.entries(feeds).filter(([, feed]) => 'isSnapshot' in feed && feed.isSnapshot)
     expect(snapshots.map(([name]) => name).sort()).to.deep.equal([
       'configFeed',
       'fsMapFeed',
       'fsMapUserFeed',
       'mdsMapFeed',
-      'mgrDigestFeed',
       'mgrMapFeed',
       'monMapFeed',
       'serviceMapFeed'

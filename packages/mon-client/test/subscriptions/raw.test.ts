@@ -4,37 +4,37 @@ import { expect } from 'chai'
 import { kvFeed } from '../../src/subscriptions/kv.js'
 import { logFeed } from '../../src/subscriptions/log.js'
 import * as maps from '../../src/subscriptions/maps.js'
-import { feedFor, RawBuffer } from '../../src/subscriptions/raw.js'
+import { feedFor, RawBuffer, rawFeedFor } from '../../src/subscriptions/raw.js'
 import { FSID, received } from '../support/monmaps.js'
 import type { Update } from '../../src/subscriptions/watcher.js'
 
 describe('feedFor()', () => {
   it('feedFor() returns the message type and decoder for each known subscription name', () => {
-    expect(feedFor('monmap', undefined)).to.equal(maps.monMapFeed)
-    expect(feedFor('osdmap', undefined)).to.equal(maps.osdMapFeed)
-    expect(feedFor('fsmap', undefined)).to.equal(maps.fsMapFeed)
-    expect(feedFor('fsmap.user', undefined)).to.equal(maps.fsMapUserFeed)
-    expect(feedFor('mdsmap', undefined)).to.equal(maps.mdsMapFeed)
-    expect(feedFor('mdsmap.3', undefined)).to.equal(maps.mdsMapFeed)
-    expect(feedFor('mgrmap', undefined)).to.equal(maps.mgrMapFeed)
-    expect(feedFor('mgrdigest', undefined)).to.equal(maps.mgrDigestFeed)
-    expect(feedFor('servicemap', undefined)).to.equal(maps.serviceMapFeed)
-    expect(feedFor('config', undefined)).to.equal(maps.configFeed)
-    expect(feedFor('kv:app/', undefined)).to.equal(kvFeed)
+    expect(feedFor('monmap')).to.equal(maps.monMapFeed)
+    expect(feedFor('osdmap')).to.equal(maps.osdMapFeed)
+    expect(feedFor('fsmap')).to.equal(maps.fsMapFeed)
+    expect(feedFor('fsmap.user')).to.equal(maps.fsMapUserFeed)
+    expect(feedFor('mdsmap')).to.equal(maps.mdsMapFeed)
+    expect(feedFor('mdsmap.3')).to.equal(maps.mdsMapFeed)
+    expect(feedFor('mgrmap')).to.equal(maps.mgrMapFeed)
+    expect(feedFor('mgrdigest')).to.equal(maps.mgrDigestFeed)
+    expect(feedFor('servicemap')).to.equal(maps.serviceMapFeed)
+    expect(feedFor('config')).to.equal(maps.configFeed)
+    expect(feedFor('kv:app/')).to.equal(kvFeed)
     for (const level of ['warn', 'warning', 'err', 'INFO']) {
-      expect(feedFor(`log-${level}`, undefined), level).to.equal(logFeed)
+      expect(feedFor(`log-${level}`), level).to.equal(logFeed)
     }
   })
 
-  it('feedFor() requires a message type for an unknown subscription name', () => {
-    const feed = feedFor('NVMeofGw', 0x6f)
+  it('rawFeedFor() requires a message type for an unknown subscription name', () => {
+    const feed = rawFeedFor('NVMeofGw', 0x6f)
     expect(feed.type).to.equal(0x6f)
     expect(feed.read(received({ type: 0x6f, front: new Uint8Array(1) }), 'NVMeofGw')).to.deep.equal({
       version: undefined,
       value: undefined
     })
     for (const name of ['NVMeofGw', 'toString', 'kv', '', 'log-', 'log-loud', 'log-toString', 'mdsmap.one']) {
-      const error = thrown(() => feedFor(name, undefined), TypeError)
+      const error = thrown(() => rawFeedFor(name, undefined), TypeError)
       expect(error, name).to.include({ option: 'type' })
     }
   })
@@ -59,7 +59,7 @@ describe('RawBuffer', () => {
       })
     )
     expect(buffer.waiting).to.equal(false)
-    expect(buffer.put({ ...feedFor('osdmap', undefined).read(message, 'osdmap')!, message })).to.equal(true)
+    expect(buffer.put({ ...feedFor('osdmap')!.read(message, 'osdmap')!, message })).to.equal(true)
     buffer.put(update(8))
     expect(buffer.waiting).to.equal(true)
     expect(buffer.take()).to.deep.equal({ version: 7n, message, lost: 0 })

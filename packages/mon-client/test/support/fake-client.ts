@@ -1,4 +1,4 @@
-import { encodeMessage, MMonCommandAck, MMonGetMap, MMonSubscribe } from '@cephwire/messages'
+import { encodeMessage, MMonCommandAck, MMonGetMap, MMonSubscribe, MPing } from '@cephwire/messages'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { MonClient } from '../../src/client.js'
 import { resolveConfig } from '../../src/config/resolve-config.js'
@@ -105,6 +105,13 @@ export class FakeClient {
   async receive(...messages: readonly (Message | OutgoingMessage)[]): Promise<void> {
     this.connection.receive(...messages.map(message => received(message as Message)))
     await settle()
+  }
+
+  /** Makes the current connection reply to pings as a monitor in the quorum does. */
+  answerPings(): void {
+    const { answer } = this.connection
+    const status = received(encodeMessage(MPing, { text: '{"mon_status":{"name":"a","state":"peon"}}' }))
+    this.connection.answer = message => (message.type === MPing.type ? status : answer(message))
   }
 
   /** Destroys the current connection, which makes the client hunt for a new session. */

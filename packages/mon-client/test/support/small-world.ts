@@ -66,6 +66,19 @@ export class SmallWorld {
     })
   }
 
+  /** Creates a key with the given caps for the monitors, and connects with it. */
+  async connectAs(name: string, caps: string): Promise<MonClient> {
+    const admin = await this.connect()
+    const reply = await admin.command({
+      prefix: 'auth get-or-create-key',
+      entity: name,
+      caps: ['mon', caps],
+      format: 'plain'
+    })
+    await admin.close()
+    return this.connect({ name, key: reply.text().trim() })
+  }
+
   /** Waits for data in flight, and returns the number of connections and timers that clients have left. */
   async left(): Promise<{ readonly connections: number; readonly sleepers: number }> {
     await this.clock.advance(10)
