@@ -164,7 +164,7 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     what: 'hunting mon_host beside the monmap',
     fault: 'All monitors may move to new addresses during an outage.',
     file: 'mon-client/src/session/candidates.ts',
-    code: 'this.#configured.filter(target => !isFallback(target))',
+    code: 'this.#configured.filter(target => !isKnownDowngrade(target))',
     instead: '[]',
     tests: ['test/session/keeper.test.ts', 'from the monmap and the configuration']
   },

@@ -218,14 +218,14 @@ export function verifyOptions(options: MonClientOptions): void {
   const { features = 0n, hunting = {}, keepalive = {} } = options
   if (features < 0n || features >= 1n << 64n) failOption('features', 'expected a bigint of 64 bits', 'ERR_OUT_OF_RANGE')
   verifyNumber('hunting.interval', hunting.interval, 1)
-  verifyNumber('hunting.parallel', hunting.parallel, 0, Number.isInteger)
+  verifyNumber('hunting.parallel', hunting.parallel, 0, { isInteger: true })
   verifyNumber('hunting.backoff', hunting.backoff, 1)
   verifyNumber('hunting.maxMultiple', hunting.maxMultiple, 1)
   const { minMultiple, maxMultiple } = withDefaults<Complete<HuntingOptions>>(defaultMonClientOptions.hunting, hunting)
   if (minMultiple > maxMultiple)
     failOption('hunting.minMultiple', 'it is greater than hunting.maxMultiple', 'ERR_OUT_OF_RANGE')
   if ((hunting.jitter ?? 0) > 1) failOption('hunting.jitter', 'expected a number of at most 1', 'ERR_OUT_OF_RANGE')
-  verifyNumber('targetRank', options.targetRank, 0, Number.isInteger)
+  verifyNumber('targetRank', options.targetRank, 0, { isInteger: true })
   verifyNumber('keepalive.interval', keepalive.interval, 1)
   verifyNumber('keepalive.timeout', keepalive.timeout, 0)
   if (Object.values<unknown>(options.env ?? {}).some(value => value !== undefined && typeof value !== 'string')) {
@@ -237,10 +237,11 @@ export function verifyOptions(options: MonClientOptions): void {
   }
 }
 
-function verifyNumber(option: string, value: number | undefined, min: number, isValid = Number.isFinite): void {
+function verifyNumber(option: string, value: number | undefined, min: number, { isInteger = false } = {}): void {
   if (value === undefined) return
   if (value < min) failOption(option, `expected a number of at least ${min}`, 'ERR_OUT_OF_RANGE')
-  if (!isValid(value)) failOption(option, 'expected an integer', 'ERR_OUT_OF_RANGE')
+  if (!Number.isFinite(value)) failOption(option, 'expected a finite number', 'ERR_OUT_OF_RANGE')
+  if (isInteger && !Number.isInteger(value)) failOption(option, 'expected an integer', 'ERR_OUT_OF_RANGE')
 }
 
 function verifyFsid(fsid: string): void {

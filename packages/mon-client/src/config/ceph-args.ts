@@ -91,7 +91,8 @@ export async function parseCephArgs(args: readonly string[], options: CephArgsOp
       value = hasValue ? next : 'true'
       if (hasValue) i++
     } else if (value === undefined) {
-      // `--log-file $UNSET --ms-mode secure` must not take the request for encryption as a file name.
+      // A shell turns `--log-file $UNSET --ms-mode secure` into `--log-file --ms-mode secure`. If `--ms-mode` were taken as the
+      // file name, the connections would silently be unencrypted.
       if (next === undefined || (next.startsWith('--') && MODE_OPTION.test(next)))
         throw new ConfigError(`Option ${arg} needs a value (${source})`, { option })
       value = next

@@ -87,7 +87,7 @@ export class Daemons implements DaemonConnector {
   }
 
   /**
-   * Connects to a daemon from the client's own address, unless `session` has another nonce.
+   * Connects to a daemon from the client's own address, unless `init` has another nonce.
    *
    * @throws the errors of connectToDaemon()
    */
@@ -95,12 +95,12 @@ export class Daemons implements DaemonConnector {
     daemon: Daemon,
     options: DaemonConnectOptions,
     signal: AbortSignal,
-    { session = this.#context.sessionInit, progress }: { session?: DaemonSessionInit; progress?: DaemonProgress } = {}
+    { init = this.#context.sessionInit, progress }: { init?: DaemonSessionInit; progress?: DaemonProgress } = {}
   ): Promise<Connection> {
     return withTicket(
       daemon,
       rejected => this.credentials(daemon.service, rejected, signal),
-      credentials => this.#dial(daemon, session, credentials, signal, options),
+      credentials => this.#dial(daemon, init, credentials, signal, options),
       progress
     )
   }
@@ -123,7 +123,7 @@ export class Daemons implements DaemonConnector {
       this.#accepted.add(service)
       return connection
     } catch (error) {
-      // A reset is the answer of a daemon that has accepted the client.
+      // A SessionResetError is no failed handshake: the MDS has authenticated the client, and reports that its session is gone.
       const isHandshakeFailure =
         error instanceof AuthError || (error instanceof MessengerError && !(error instanceof SessionResetError))
       throw isHandshakeFailure && this.#accepted.has(service) ? Object.assign(error, { retryable: true }) : error
@@ -164,8 +164,8 @@ export async function withTicket(
 const COMMAND_SILENCE_LIMIT_MS = 120_000
 
 /**
- * Returns the options of a connection that carries commands. Daemons do not detect duplicate commands, so one that a proxy still
- * holds could undo those of a newer connection. Silence therefore ends it late, when the path is dead rather than stalled.
+ * Returns the options of a connection that carries commands. Daemons do not detect duplicate commands, so a command that a
+ * stalled proxy delivers late could undo newer ones. The connection is therefore given up only after a long silence.
  */
 export const forCommands = ({ keepalive }: Pick<MonSessionInit, 'keepalive'>): ConnectToOptions => ({
   keepalive: { interval: keepalive.interval, timeout: Math.max(COMMAND_SILENCE_LIMIT_MS, 4 * keepalive.timeout) }

@@ -108,7 +108,7 @@ class MgrSession {
     await mgr.whileActive(this.#progress, signal, async (daemon, signal) => {
       const init = withFreshNonce(this.#context.sessionInit)
       const connection = await daemonsOf(this.#context).connectAsClient(daemon, forCommands(init), signal, {
-        session: init,
+        init,
         progress: this.#progress
       })
       this.#progress.stage = 'sent'

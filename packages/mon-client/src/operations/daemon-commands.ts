@@ -154,9 +154,9 @@ export async function connectTo(context: CommandContext, to: string, options: Co
     if (target.type === 'mds') throwIfSessionOpen(context, daemon)
     progress.daemon = daemon.name
     // The service registration uses the client's address, and a second connection from that address would evict it.
-    const own = target.type === 'mgr' && context.service !== undefined
-    const session = own ? withFreshNonce(context.sessionInit) : context.sessionInit
-    return daemons.connectAsClient(daemon, options, signal, { session, progress })
+    const isAddressInUse = target.type === 'mgr' && context.service !== undefined
+    const init = isAddressInUse ? withFreshNonce(context.sessionInit) : context.sessionInit
+    return daemons.connectAsClient(daemon, options, signal, { init, progress })
   }
   return context.calls.withTimeout(operation, options, run, () =>
     target.type === 'mon' ? progress.monitorFacts() : progress.facts(lookupCaps(context, target.type))

@@ -165,7 +165,7 @@ export class OsdMapsCollector {
     }
   }
 
-  /** The maps collected so far, as views of the received messages. */
+  /** The maps collected so far, copied out of their messages. */
   get result(): OsdMaps {
     return { maps: this.#maps.received, incrementals: this.#incrementals.received }
   }

@@ -50,8 +50,8 @@ export function createDedicatedSessions(client: Client, openSession = openMonSes
     async open(signal) {
       const main = client.keeper.session
       if (main === undefined) throw RECONNECT
-      // Use a different nonce, or the monitor would drop the main session. Never use a weaker connection mode than the
-      // main session.
+      // This session has a global_id of its own, so it gets an address of its own too. Its connection mode is never weaker than
+      // that of the main session.
       const { clock, msMode } = client.sessionInit
       const init = {
         ...withFreshNonce(client.sessionInit),

@@ -96,7 +96,7 @@ async function sendCommand(
   const own = { connection, messages: connection[Symbol.asyncIterator]() }
   const reply = await exchange(own, { ...command.encode(), tid: TID }, isReply, signal, daemon.name).catch(
     (cause: unknown) => {
-      // Do not execute the command again after a corrupt reply: the next reply would be no better.
+      // A corrupt reply suggests that the command has run. If the path corrupts every reply, each retry would run it once more.
       const once = command.resend === false || cause instanceof FrameIntegrityError
       throw once ? new MonOutcomeUnknownError(command.operation, { cause }) : cause
     }

@@ -19,7 +19,7 @@ export interface CallFacts {
 }
 
 /** The name and state that a monitor reports in `mon_status`. */
-export interface MonStatus {
+export interface PingedMonitor {
   readonly name: string
   /** Monitor state, such as `probing` or `electing`. A `leader` or `peon` is in the quorum. */
   readonly state: string
@@ -28,13 +28,13 @@ export interface MonStatus {
 /** Result of pinging the monitors shortly before a timeout. */
 export interface PingResult {
   /** Status of the session's monitor, or of any monitor if there is no session; undefined if no monitor has replied. */
-  readonly status: MonStatus | undefined
+  readonly status: PingedMonitor | undefined
 }
 
 const IN_QUORUM: readonly string[] = ['leader', 'peon']
 
 /** Returns whether a monitor's state is `leader` or `peon`. */
-export function isInQuorum({ state }: MonStatus): boolean {
+export function isInQuorum({ state }: PingedMonitor): boolean {
   return IN_QUORUM.includes(state)
 }
 
@@ -114,7 +114,7 @@ function refusalOf(attempts: readonly MonHuntAttempt[]): { readonly addr: string
   return undefined
 }
 
-function explainStatus(status: MonStatus | undefined): TimeoutCause | undefined {
+function explainStatus(status: PingedMonitor | undefined): TimeoutCause | undefined {
   if (status === undefined || isInQuorum(status)) return undefined
   return { reason: 'no-quorum', hint: `the monitors have no quorum: mon.${status.name} is ${status.state}` }
 }

@@ -4,7 +4,7 @@ import { explainTimeout, isInQuorum } from './timeout-cause.js'
 import { PING_LEAD_MS } from './timers.js'
 import type { Clock, Message } from '@cephwire/messenger'
 import type { SessionKeeper } from '../session/keeper.js'
-import type { CallFacts, MonStatus, PingResult, TimeoutCause, TimeoutExplainer } from './timeout-cause.js'
+import type { CallFacts, PingedMonitor, PingResult, TimeoutCause, TimeoutExplainer } from './timeout-cause.js'
 
 type PingSession = Pick<SessionKeeper, 'send' | 'monitor' | 'attempts' | 'stalled'>
 
@@ -31,7 +31,7 @@ const RESULT_TTL_MS = 2 * PING_TIMEOUT_MS
 export class TimeoutPing implements TimeoutExplainer {
   readonly #session: PingSession
   readonly #init: TimeoutPingInit
-  #status: MonStatus | undefined
+  #status: PingedMonitor | undefined
   /** Whether the monitor of the current session has been pinged. */
   #pingedSession = false
   #pingedAt = -Infinity
@@ -119,7 +119,7 @@ export class TimeoutPing implements TimeoutExplainer {
   }
 }
 
-function statusOf(reply: unknown): MonStatus {
+function statusOf(reply: unknown): PingedMonitor {
   const { mon_status: status } = reply as {
     readonly mon_status?: { readonly name?: unknown; readonly state?: unknown }
   }

@@ -60,7 +60,7 @@ export class RequestTimers {
     this.#cancel = setDeadline(this.#clock, time - this.#clock.now(), this.#sweep)
   }
 
-  /** Each due time is removed before its action, or a dying connection would make the sweep loop. */
+  /** Pings for the requests that are about to expire, fails those that have expired, and sets the timer for the next. */
   readonly #sweep = (now: number): void => {
     this.#due = Infinity
     if (now >= this.#unsortedDue) this.#sort()

@@ -39,7 +39,7 @@ export class Candidates {
     return this.#lost.filter(({ at }) => this.#clock.now() - at < AVOID_MS).map(({ addr }) => addr)
   }
 
-  /** Records the end of a session. At most half of the monitors are avoided, since a quorum leaves no more outside. */
+  /** Records the end of a session. At most half of the monitors are avoided, since a quorum contains more than half. */
   sessionLost({ addr }: MonTarget): void {
     const earlier = this.#lost.filter(lost => !sameEntityAddr(lost.addr, addr))
     this.#lost = [{ addr, at: this.#clock.now() }, ...earlier].slice(0, Math.floor(this.#monitors.targets.length / 2))
@@ -59,11 +59,11 @@ export class Candidates {
     if (known.length === 0) return this.#configured
     // Falling back to msgr1 would let anything that blocks the msgr2 port turn encryption off. An address that the monmap
     // does not list stays a candidate, because the monitor there may have a newer monmap.
-    const isFallback = (target: MonTarget): boolean =>
+    const isKnownDowngrade = (target: MonTarget): boolean =>
       this.#monitors.isDowngrade(target) && known.some(({ name }) => name === this.#monitors.nameOf(target))
     return unionOfTargets(
       known,
-      this.#configured.filter(target => !isFallback(target))
+      this.#configured.filter(target => !isKnownDowngrade(target))
     )
   }
 

@@ -57,16 +57,19 @@ export class Liveness {
   #tickAt: number
   /** Time since which the client has been waiting for the monitor; undefined if it was not at the last check. */
   #waitingSince: number | undefined
-  /** Whether a wait has begun since the last message or ack. This covers subscriptions, and calls that give up early. */
+  /**
+   * Whether the client has sent a message or begun a call since it last heard the monitor. The client then counts as waiting even
+   * without a pending call, as after a new subscription, or after a call with a short timeout.
+   */
   #expectsActivity = false
   /** Time of the keepalive probe after which nothing has arrived. */
   #keepaliveProbeAt: number | undefined
   /** Times of the first and the last MMonGetMap probe after which no message has arrived. */
   #monmapProbes: { readonly first: number; readonly last: number } | undefined
   /** Number of the keepalive whose ack proves that the monitor's messenger has read the changes without a reply. */
-  #barrier = 0
-  /** Time of that ack; Infinity while it is missing. */
-  #barrierAckedAt = -Infinity
+  #receiptKeepalive = 0
+  /** Time of that ack, the read receipt; Infinity while it is missing. */
+  #readReceiptAt = -Infinity
   #isStalled = false
 
   constructor(keepalive: Complete<KeepaliveOptions>, now: number) {
@@ -87,9 +90,9 @@ export class Liveness {
     return this.#lastActivity
   }
 
-  /** Whether a change that has had no reply may still be in transit. A timeout recalls nothing. */
+  /** Whether a change that has had no reply may still be in transit, even though its call has timed out. */
   get hasUnreadChange(): boolean {
-    return this.#barrierAckedAt === Infinity
+    return this.#readReceiptAt === Infinity
   }
 
   /** Returns whether the monitor has been silent, or owes an answer. `lastActivity` is the time of its last bytes. */
@@ -126,12 +129,12 @@ export class Liveness {
     this.#expectsActivity = false
     this.#lastActivity = now
     this.#keepalivesAcked++
-    if (this.#keepalivesAcked === this.#barrier) this.#barrierAckedAt = now
+    if (this.#keepalivesAcked === this.#receiptKeepalive) this.#readReceiptAt = now
   }
 
   /** Records that a change in flight has timed out or was aborted. */
   abandoned(now: number): void {
-    this.#requestBarrier()
+    this.#requestReadReceipt()
     this.#due = Math.min(this.#due, now)
   }
 
@@ -152,7 +155,7 @@ export class Liveness {
     // The time of each step, in order of precedence. Infinity means never.
     const steps: readonly (readonly [at: number, take: () => Verdict])[] = [
       [this.#deadAt(hasChange), leave('dead')],
-      [this.#keepalivesSent < this.#barrier ? now : Infinity, () => this.#sendKeepalive()],
+      [this.#keepalivesSent < this.#receiptKeepalive ? now : Infinity, () => this.#sendKeepalive()],
       [this.#tickAt + this.#keepalive.interval, () => this.#tick(now)],
       [this.#nextKeepaliveProbeAt(facts), () => this.#probeByKeepalive(now)],
       [(this.#monmapProbes?.last ?? this.#lastMessage) + IDLE_PROBE_DELAY_MS, () => this.#probeByMonmap(now, facts)],
@@ -169,19 +172,23 @@ export class Liveness {
   #deadAt(hasChange: boolean): number {
     const { interval, timeout } = this.#keepalive
     if (timeout === 0 || this.#lastActivity >= this.#tickAt) return Infinity
-    // The last ack may be one interval older than the fault. With that added, a change outlasts every fault that librados sits out.
+    // The silence is counted from the last ack, which may be one interval older than the fault. A change gets that interval on
+    // top, so that this client never resends a change during an outage in which librados would keep its session.
     const limit = hasChange ? timeout + interval : timeout
     const judgedAt = this.#tickAt + Math.min(interval, timeout)
     return judgedAt - this.#lastActivity >= limit ? judgedAt : Infinity
   }
 
-  /** With a change in flight, the network is ruled out first. A messenger that has read the change discards it at the reset. */
+  /**
+   * With a change in flight, the time counts only from the read receipt. Until then the change may be in the network, and arrive
+   * after the failover. Once it is in the monitor's queue, the monitor discards it when the client resets the connection.
+   */
   #hungAt(hasChange: boolean): number {
     const probedAt = this.#monmapProbes?.first ?? Infinity
-    return (hasChange ? Math.max(probedAt, this.#barrierAckedAt) : probedAt) + HANG_TIMEOUT_MS
+    return (hasChange ? Math.max(probedAt, this.#readReceiptAt) : probedAt) + HANG_TIMEOUT_MS
   }
 
-  /** A request that was sent gets time for its reply. A held change can cause none. */
+  /** The probe is delayed after a request, whose reply would make it needless. A held change was not sent, so no reply will come. */
   #nextKeepaliveProbeAt({ hasHeldChange }: SessionFacts): number {
     if (this.#keepaliveProbeAt !== undefined) return Infinity
     const since = hasHeldChange ? this.#lastActivity : Math.max(this.#waitingSince ?? Infinity, this.#lastActivity)
@@ -200,14 +207,14 @@ export class Liveness {
 
   /** The probe is repeated, because a monitor may drop it during an election. */
   #probeByMonmap(now: number, { hasPendingChange }: SessionFacts): Verdict {
-    if (this.#monmapProbes === undefined && hasPendingChange) this.#requestBarrier()
+    if (this.#monmapProbes === undefined && hasPendingChange) this.#requestReadReceipt()
     this.#monmapProbes = { first: this.#monmapProbes?.first ?? now, last: now }
     return { action: 'probe', probe: 'monmap' }
   }
 
-  #requestBarrier(): void {
-    this.#barrier = this.#keepalivesSent + 1
-    this.#barrierAckedAt = Infinity
+  #requestReadReceipt(): void {
+    this.#receiptKeepalive = this.#keepalivesSent + 1
+    this.#readReceiptAt = Infinity
   }
 
   #sendKeepalive(): Verdict {

@@ -40,8 +40,8 @@ export interface MonSessionInit {
    */
   readonly nonce?: number
   /**
-   * Returns a fresh nonce for an auxiliary connection. A daemon that gets two connections from the same address closes
-   * the older connection.
+   * Returns a fresh nonce for an auxiliary connection. Managers, OSDs and MDS daemons may close the older of two
+   * connections from the same address. Monitors keep both.
    */
   readonly otherNonce?: () => number
   /**
@@ -120,11 +120,11 @@ export async function openConnection(
   const methods = [...init.credentials.methods]
   const reclaim = mutable(tickets).reclaim(init.clock.now())
   let { key } = init.credentials
-  for (let reclaimed = false; ;) {
+  for (let hasReclaimFailed = false; ;) {
     // EACCES does not say whether the key or the ticket was refused. With a new key, the ticket may still keep the global_id.
     if (key !== init.credentials.key && reclaim !== undefined) {
       mutable(tickets).authenticated(reclaim.globalId, [reclaim.ticket])
-      reclaimed = false
+      hasReclaimFailed = false
     }
     key = init.credentials.key
     const method = methods[0]!
@@ -133,7 +133,7 @@ export async function openConnection(
     } catch (error) {
       if (!(error instanceof AuthMethodRejectedError) || signal.aborted) throw error
       // The monitor rejected the old tickets, which have now been dropped: retry as a new client.
-      if (error.reclaim && !reclaimed) reclaimed = true
+      if (error.reclaim && !hasReclaimFailed) hasReclaimFailed = true
       // Without cephx there is no ticket to drop, only the old global_id.
       else if (method === 'none' && error.errno === -Errno.EACCES && tickets.globalId !== 0n) tickets.clear()
       else if (methods.length > 1 && error.errno === -Errno.EOPNOTSUPP) methods.shift()

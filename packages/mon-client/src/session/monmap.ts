@@ -88,7 +88,8 @@ export class MonMapKeeper {
     const target = this.addresses.find(target => target.name === name)
     if (target !== undefined) return target
     const known = `the monitors are ${ranks.join(', ')}`
-    throw new TargetError('ENOENT', `mon.${id}`, `No monitor ${id} is available in this connection mode, ${known}`)
+    const problem = name !== undefined && mons.has(name) ? 'is available in this connection mode' : 'exists'
+    throw new TargetError('ENOENT', `mon.${id}`, `No monitor ${id} ${problem}, ${known}`)
   }
 
   nameOf(target: MonTarget): string {

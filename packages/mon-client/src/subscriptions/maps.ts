@@ -147,7 +147,7 @@ export const osdMapFeed: Feed<EncodedOsdMaps> = {
   }
 }
 
-/** Returns the field `modified` of an epoch, or undefined if the epoch is missing or malformed. The decoders report the latter. */
+/** Returns the field `modified` of an epoch, or undefined if the epoch is missing or malformed. A malformed map fails later, when it is decoded. */
 function modifiedOf({ maps, incrementals }: EncodedOsdMaps, epoch: number): number | undefined {
   const full = maps.get(epoch)
   const bytes = full ?? incrementals.get(epoch)

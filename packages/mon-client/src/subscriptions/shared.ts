@@ -45,7 +45,7 @@ export class SharedSubscription {
   /** The subscription as it is registered at the monitor; undefined if there is none. */
   #active: MonSubscribeItem | undefined
   /**
-   * Whether the client has a version from an earlier session that the current monitor has not yet been seen to have.
+   * Whether `#have` is from an earlier session, and the current monitor has not yet sent that version or a later one.
    */
   #unconfirmed = false
   /**

@@ -56,7 +56,7 @@ export class Subscriptions {
   /**
    * Whether a cluster reset was already handled in this session, since several subscriptions may detect the same reset.
    */
-  #resetSinceLastSession = false
+  #wasResetInSession = false
   #ended = false
   /** The error with which the client has failed; undefined if it is open or was closed. */
   #failure: Error | undefined
@@ -85,7 +85,7 @@ export class Subscriptions {
 
   /** Whether a cluster reset was detected in this session. */
   get wasReset(): boolean {
-    return this.#resetSinceLastSession
+    return this.#wasResetInSession
   }
 
   /** Returns the highest version that a shared subscription has received. */
@@ -250,7 +250,7 @@ export class Subscriptions {
   }
 
   sessionEnded(): void {
-    this.#resetSinceLastSession = false
+    this.#wasResetInSession = false
     this.#renewal.sessionEnded()
     for (const subscription of this.#dedicated.values()) subscription.reconnect()
     for (const [name, subscription] of this.#shared) {
@@ -317,11 +317,11 @@ export class Subscriptions {
 
   /** Handles a cluster reset by resetting all subscriptions except `detector`, which detected the reset. */
   #clusterWasReset(detector: SharedSubscription | DedicatedSubscription): void {
-    if (this.#resetSinceLastSession) return
-    this.#resetSinceLastSession = true
+    if (this.#wasResetInSession) return
+    this.#wasResetInSession = true
     this.#resets++
-    // Unversioned updates are resent in each session anyway. MonMapKeeper checks the monmap. The osdmap has its own check too,
-    // because its reset ends every open pool, and an operator can rebuild the other maps without touching it.
+    // Unversioned updates are resent in each session anyway. MonMapKeeper checks the monmap. The osdmap is reset only by
+    // its own evidence: an operator can rebuild the other maps and keep it, and a needless reset would fail every open pool of rados.
     const versioned = [...this.#shared.values()].filter(
       ({ name, have }) => have !== undefined && name !== 'monmap' && name !== 'osdmap'
     )
