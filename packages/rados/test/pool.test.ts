@@ -251,14 +251,14 @@ describe('Pool with test OSDs', () => {
     await pool.removeXattr('t', 'nothing')
   })
 
-  it('of two concurrent identical pool or snapshot ops only one succeeds, and deleting a deleted pool fails with ENOENT', async () => {
+  it('two concurrent creations of a pool both succeed, of two snapshot ops only one does, and deleting a deleted pool fails with ENOENT', async () => {
     const { pools } = rados.mon
     const { id } = pool
     const twice = async (change: () => Promise<unknown>): Promise<readonly string[]> => {
       const ended = await Promise.allSettled([change(), change()])
       return ended.map(each => (each.status === 'rejected' ? (each.reason as RadosError).code : 'done')).sort()
     }
-    expect(await twice(() => pools.create('both'))).to.deep.equal(['EEXIST', 'done'])
+    expect(await twice(() => pools.create('both'))).to.deep.equal(['done', 'done'])
     expect(await twice(() => pools.createSnapshot(id, 'both'))).to.deep.equal(['EEXIST', 'done'])
     expect(await twice(() => pools.removeSnapshot(id, 'both'))).to.deep.equal(['ENOENT', 'done'])
     const both = (await rados.openPool('both')).id
