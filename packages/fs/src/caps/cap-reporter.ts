@@ -3,7 +3,7 @@
 
     update      gives revoked bits back, and names the wanted bits and the max size
     flush       an update that also carries the size and the mtime, and is acknowledged
-    flushsnap   gives the last flush to a snapshot
+    flushsnap   reports the size and the mtime that the file has in a new snapshot
 */
 import { setTimer } from '@cephwire/internal'
 import { encodeMessage } from '@cephwire/messages'
@@ -26,11 +26,15 @@ export interface CapReporterHost {
 /** Time after a write at which size and mtime are flushed, for recursive statistics, quotas and listings. */
 const FLUSH_DELAY_MS = 1000
 
+/** The flush that a file has to send now. It is `final` if no write can follow: no handle is open for writing, and none is in flight. */
+type Flush = 'none' | 'interim' | 'final'
+
 /** Reports the state of an open file to the MDS: `send_cap()` of libcephfs. */
 export class CapReporter {
   readonly #host: CapReporterHost
   readonly #file: FileState
   #lastFlush: MClientCaps | undefined
+  /** Set for up to FLUSH_DELAY_MS after a write. */
   #cancelFlushTimer: (() => void) | undefined
 
   constructor(host: CapReporterHost, file: FileState) {
@@ -65,32 +69,52 @@ export class CapReporter {
 
   /** Sends a flush or an update, if the MDS needs one. */
   report(cap: HeldCap): void {
-    const file = this.#file
-    const { dirty, handles } = file
-    const isWriting = file.refs.writes > 0
-    const hasWriters = handles.writes > 0
-    const mustStopWriting = (cap.issued & Cap.FileWr) === 0 || !file.isSnapContextCurrent || !hasWriters
-    // A flush whose acknowledgement was lost in a failover must not undo a truncation that has followed it.
-    const mayFlush = (cap.held & Cap.FileWr) !== 0 && !file.awaitsSize
-    const flushes = mayFlush && (dirty.isDue || (dirty.hasUnsent && mustStopWriting && !isWriting))
-    // The last flush gives Fw back in the same message, which saves the MDS a journal entry. No truncation can come between.
-    const isLast = flushes && !hasWriters && !isWriting
-    if (isLast) {
+    const flush = this.#nextFlush(cap)
+    if (flush === 'final') {
+      // Giving Fw back in the same message saves the MDS a journal entry.
       cap.stopWriting()
-      file.wantedMaxSize = 0
+      this.#file.wantedMaxSize = 0
     }
-    // close() does not wait for this flush. Its caller may block the event loop, and could then not answer a revoke.
-    const isClosed = handles.all === 0 && !isWriting && dirty.isStored && (isLast || dirty.isFlushing)
-    if (isClosed) cap.issued &= Cap.Pin
-    const wantsWrite = hasWriters || (dirty.hasUnsent && !isLast)
-    const demand = {
-      // Otherwise Fw is kept until the flush is acknowledged: a flush that is sent again must not undo a truncation.
-      used: file.usedBits | (!dirty.isClean && !isLast ? Cap.FileWr : 0),
-      wanted: isClosed ? 0 : Cap.FileShared | bitsOf({ reads: handles.reads > 0, writes: wantsWrite }),
-      maxSize: hasWriters ? file.wantedMaxSize : 0
+    let demand = this.#demandAfter(flush)
+    if (this.#isFlushingAfterClose(flush)) {
+      // The program may now block the event loop, and could then not answer a revoke. So it keeps no bit that can be revoked.
+      cap.issued &= Cap.Pin
+      demand = { ...demand, wanted: 0 }
     }
-    if (flushes) this.#sendFlush(cap, demand, isLast)
+    if (flush !== 'none') this.#sendFlush(cap, demand, flush)
     else if (cap.needsUpdate(demand)) cap.session.send(encodeMessage(clientCaps, this.#makeUpdate(cap, demand)))
+  }
+
+  #nextFlush(cap: HeldCap): Flush {
+    const { dirty, handles, refs, awaitsSize, isSnapContextCurrent } = this.#file
+    // A flush needs Fw. After a failover it also waits for the size from the new MDS: the file may have been truncated since the
+    // flush was first sent, and sending it again would undo that.
+    if ((cap.held & Cap.FileWr) === 0 || awaitsSize) return 'none'
+    if (refs.writes > 0) return dirty.isDue ? 'interim' : 'none'
+    if (!dirty.hasUnsent) return 'none'
+    if (handles.writes === 0) return 'final'
+    // A revoke of Fw and a new snapshot both wait for the flush.
+    return dirty.isDue || (cap.issued & Cap.FileWr) === 0 || !isSnapContextCurrent ? 'interim' : 'none'
+  }
+
+  /** Returns the bits and the max size that the file needs once it has sent the given flush. */
+  #demandAfter(flush: Flush): CapDemand {
+    const { dirty, handles, usedBits, wantedMaxSize } = this.#file
+    // Fw is kept until an interim flush is acknowledged. The flush may have to be sent again, and without Fw another client
+    // could truncate the file before that.
+    const keepsFw = flush !== 'final' && !dirty.isClean
+    const writes = handles.writes > 0 || (keepsFw && dirty.hasUnsent)
+    return {
+      used: usedBits | (keepsFw ? Cap.FileWr : 0),
+      wanted: Cap.FileShared | bitsOf({ reads: handles.reads > 0, writes }),
+      maxSize: handles.writes > 0 ? wantedMaxSize : 0
+    }
+  }
+
+  /** Returns whether all handles are closed, and all that remains is a flush for which `close()` does not wait. */
+  #isFlushingAfterClose(flush: Flush): boolean {
+    const { dirty, handles, refs } = this.#file
+    return handles.all === 0 && refs.writes === 0 && dirty.isStored && (flush === 'final' || dirty.isFlushing)
   }
 
   #makeUpdate(cap: HeldCap, demand: CapDemand): MClientCaps {
@@ -112,14 +136,16 @@ export class CapReporter {
     }
   }
 
-  #sendFlush(cap: HeldCap, demand: CapDemand, isLast: boolean): void {
+  #sendFlush(cap: HeldCap, demand: CapDemand, flush: Flush): void {
     const file = this.#file
     const tid = nextTid()
     file.dirty.startFlush(tid)
     file.account(file.dirty.end)
     file.changeAttr++
-    // Sync costs a write of the journal for each message. The files that are closed in one turn share one instead.
-    const sharesJournal = isLast && this.#cancelFlushTimer !== undefined
+    const wasJustWritten = this.#cancelFlushTimer !== undefined
+    // The flag Sync costs the MDS a write of its journal for each message. A program that writes and closes many files
+    // sends one request to flush the journal for each turn of the event loop instead.
+    const sharesJournal = flush === 'final' && wasJustWritten
     if (sharesJournal) cap.session.flushJournal()
     this.#lastFlush = {
       ...this.#makeUpdate(cap, demand),
@@ -135,7 +161,10 @@ export class CapReporter {
     cap.session.send({ tid, ...encodeMessage(clientCaps, this.#lastFlush) })
   }
 
-  /** Gives the last flush to the snapshots. An update misses those of a file with hard links, and leaves the MDS waiting. */
+  /**
+   * Sends the latest flush again as a flushsnap. The MDS usually applies a plain flush to new snapshots too, but not if the
+   * file has hard links. It would then keep waiting for this client to report the size that the file has in the snapshot.
+   */
   flushSnap({ session }: HeldCap): void {
     if (this.#file.refs.writes > 0 || this.#file.dirty.end === 0) return
     session.send(encodeMessage(clientCaps, { ...this.#lastFlush!, op: CapOp.Flushsnap, oldestFlushTid: 0n, flags: 0 }))
