@@ -59,30 +59,15 @@ function rejectMisspelledProxy(args: readonly string[]): void {
   }
 }
 
-/** Pattern for a SOCKS URL, alone or as the value of a word such as `proxy=`. */
-const SOCKS_ARGUMENT = /^(?:[\w-]+[=:])?socks\w{0,2}:\/\//i
-/** Pattern for the start of a URL or of `HOST:PORT`. */
-const PROXY_ADDRESS = /^\w+:\/\/|^\S{1,256}:\d+$/
-/** Pattern for commands whose purpose is to store arbitrary text, such as the proxy of a manager module. */
-const STORES_TEXT = /^(?:config set|config-key (?:set|put))$/
-
 /**
- * Rejects a proxy that would be taken as an argument or as the value of another flag, as in `fsid proxy URL` or `fsid --
- * --proxy URL`. Such a command would connect directly. With an explicit `--proxy`, all arguments are taken literally.
+ * Rejects a `--proxy` that would be taken as an argument or as the value of another flag, as in `fsid -- --proxy URL`. Such a
+ * command would connect directly. If the flag is also given in its proper place, all arguments are taken literally.
  * @throws UsageError
  */
 export function rejectMisplacedProxy({ proxy }: Pick<Flags, 'proxy'>, args: readonly string[]): void {
-  if (proxy !== undefined) return
-  const storesText = STORES_TEXT.test(args.slice(0, 2).join(' '))
-  const isMisplaced = args.some((arg, i) => {
-    if (/^--proxy(?:=|$)/.test(arg)) return true
-    if (storesText) return false
-    const address = arg === 'proxy' ? args[i + 1] : /^proxy=(.*)/.exec(arg)?.[1]
-    return SOCKS_ARGUMENT.test(arg) || PROXY_ADDRESS.test(address ?? '')
-  })
-  if (!isMisplaced) return
+  if (proxy !== undefined || !args.some(arg => /^--proxy(?:=|$)/.test(arg))) return
   throw new UsageError(
-    'a proxy is given as an argument or as the value of another flag: put --proxy URL first on the command line. ' +
+    '--proxy is given as an argument or as the value of another flag: put --proxy URL first on the command line. ' +
       'To pass the argument as it is, put --proxy none first'
   )
 }

@@ -1,6 +1,6 @@
 import { Errno } from '@cephwire/codec'
 import { OutputError } from './errors.js'
-import { redactorFor } from './redact.js'
+import { redactSecrets } from './redact.js'
 import { escapeText } from './escape.js'
 
 /** The subset of `process.stdin` that commands use. */
@@ -59,8 +59,7 @@ export function withSignal(io: Io, signal: AbortSignal): Io {
  * Returns a copy of `io` that redacts secrets on stderr. This is needed because error messages quote command-line
  * arguments, and a user may pass a secret in the wrong place.
  */
-export function withRedactedStderr(io: Io, argv: readonly string[]): Io {
-  const redact = redactorFor(argv)
+export function withRedactedStderr(io: Io): Io {
   const stderr: Output = {
     get isTTY() {
       return io.stderr.isTTY === true
@@ -69,8 +68,8 @@ export function withRedactedStderr(io: Io, argv: readonly string[]): Io {
       return io.stderr.columns
     },
     write(bytes, written) {
-      if (typeof bytes === 'string') return io.stderr.write(redact(bytes), written)
-      return io.stderr.write(Buffer.from(redact(Buffer.from(bytes).toString('latin1')), 'latin1'), written)
+      if (typeof bytes === 'string') return io.stderr.write(redactSecrets(bytes), written)
+      return io.stderr.write(Buffer.from(redactSecrets(Buffer.from(bytes).toString('latin1')), 'latin1'), written)
     }
   }
   return {

@@ -16,7 +16,7 @@ import type { Io } from './io.js'
  * @returns the exit code
  */
 export function run(argv: readonly string[], processIo: Io): Promise<number> {
-  const io = withRedactedStderr(processIo, argv)
+  const io = withRedactedStderr(processIo)
   return reportingErrors(argv[0], io, () => dispatch(argv[0] === 'help' ? ['--help', ...argv.slice(1)] : argv, io))
 }
 

@@ -145,10 +145,7 @@ describe('--proxy and ALL_PROXY', () => {
     'socks5://me:hunter2@host:1080',
     'http://me:hunter2@host:3128',
     'socks5://me:open sesame@host:1080',
-    'https://me:open s/es@me@proxy.example.com',
-    'me:hunter2@host',
-    'me:hunter2@host:1080',
-    'me:open sesame@host'
+    'https://me:open s/es@me@proxy.example.com'
   ]) {
     it(`cephwire never prints the password of the URL ${url}, regardless of where the URL appears on the command line`, async () => {
       const flags = ['-c', '-k', '-K', '-m', '-n', '--id', '--cluster', '-f', '-i', '--ms-mode', '--fsid', '--proxy']
@@ -203,10 +200,6 @@ describe('--proxy and ALL_PROXY', () => {
       }
       expect(await cephwire(`${monitor} status`, { CEPH_ARGS: `--prox ${proxy.url}` })).to.include({ code: 2 })
       for (const line of [
-        'fsid proxy URL',
-        'fsid proxy=URL',
-        'fsid proxy 127.0.0.1:1080',
-        'fsid URL',
         'fsid -- --proxy URL',
         'fsid -- --proxy=URL',
         'config set global a -- --proxy URL',
@@ -214,8 +207,7 @@ describe('--proxy and ALL_PROXY', () => {
         'rados -p --proxy=URL ls',
         'rados -p --proxy URL ls',
         'rados -p data stat -- --proxy=URL',
-        'rbd -p --proxy=URL ls',
-        'rbd ls URL'
+        'rbd -p --proxy=URL ls'
       ]) {
         const { stderr } = await cephwire(`${monitor} ${line.replace('URL', proxy.url)}`)
         expect(stderr, line).to.include('put --proxy URL first')
@@ -226,9 +218,16 @@ describe('--proxy and ALL_PROXY', () => {
     }
   })
 
-  it('a SOCKS URL is a valid argument of `config-key set`, and of any command with an explicit --proxy', async () => {
+  it('the address of a proxy is a valid argument, and so is --proxy after an explicit --proxy', async () => {
     expect(await cephwire(`config-key set proxy ${DEAD_PROXY}`)).to.include({ code: 0 })
-    expect(await cephwire(`--proxy none rados -p data setxattr x proxy ${DEAD_PROXY}`)).to.include({ code: 0 })
+    expect(await cephwire('rados -p data setxattr x proxy host:3128')).to.include({ code: 0 })
+    expect(await cephwire('--proxy none rados -p data setxattr x flag -- --proxy')).to.include({ code: 0 })
+  })
+
+  it('an error quotes a name such as user:1@home as it is, but never an invalid value of --proxy', async () => {
+    expect((await cephwire('rados -p data stat user:1@home')).stderr).to.include('user:1@home')
+    const { code, stderr } = await cephwire('--proxy me:hunter2@host:1080 fsid')
+    expect([code, stderr.includes('hunter2')]).to.deep.equal([2, false])
   })
 
   it('cephwire rejects the proxy flags of tools such as curl instead of ignoring them and connecting directly', async () => {

@@ -64,50 +64,16 @@ export function valueOf({ section, name, isMonotonic, isAverage }: Counter, now:
   return entries === 0 ? 0 : (since('sum') / entries) * 1000
 }
 
+/** Pattern for a character class of a glob, whose first member may be `]`, or for one character of punctuation. */
+const GLOB_TOKEN = /\[(!?)(.[^\]]*)\]|\W/g
+
 /** Returns whether a name matches a glob pattern with `*`, `?`, `[a-z]` and `[!a]`. */
 export function globMatches(name: string, pattern: string): boolean {
-  let n = 0
-  let p = 0
-  // Backtracking point: only the last `*` is retried, so the time is bounded by the product of the lengths.
-  let starName = -1
-  let starPattern = -1
-  while (n < name.length) {
-    const next = p < pattern.length ? matchOne(name[n]!, pattern, p) : undefined
-    if (pattern[p] === '*') {
-      starName = n
-      starPattern = ++p
-    } else if (next !== undefined) {
-      n++
-      p = next
-    } else if (starPattern >= 0) {
-      n = ++starName
-      p = starPattern
-    } else {
-      return false
-    }
-  }
-  while (pattern[p] === '*') p++
-  return p === pattern.length
-}
-
-/**
- * Matches one character against the glob element at index `p`. Returns the index of the next element in the pattern, or
- * undefined on a mismatch.
- */
-function matchOne(char: string, pattern: string, p: number): number | undefined {
-  if (pattern[p] === '?') return p + 1
-  const not = pattern[p + 1] === '!' ? 1 : 0
-  // A `]` at the start of a character class is a literal.
-  const end = pattern[p] === '[' ? pattern.indexOf(']', p + 2 + not) : -1
-  if (end < 0) return pattern[p] === char ? p + 1 : undefined
-  let found = false
-  for (let i = p + 1 + not; i < end; i++) {
-    if (pattern[i + 1] === '-' && i + 2 < end) {
-      found ||= pattern[i]! <= char && char <= pattern[i + 2]!
-      i += 2
-    } else {
-      found ||= pattern[i] === char
-    }
-  }
-  return found === (not === 0) ? end + 1 : undefined
+  const source = pattern.replace(GLOB_TOKEN, (token, not?: string, members?: string) => {
+    if (members === undefined) return token === '*' ? '.*' : token === '?' ? '.' : `\\${token}`
+    // A backwards range matches nothing in a glob, but is a syntax error in a RegExp.
+    const valid = members.replace(/.-./g, range => (range[0]! <= range[2]! ? range : ''))
+    return `[${not === '!' ? '^' : ''}${valid.replace(/[\\\]^]/g, '\\$&')}]`
+  })
+  return new RegExp(`^${source}$`).test(name)
 }

@@ -3,7 +3,7 @@ import { connectionOptions } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { openSink } from '../files.js'
 import { write } from '../io.js'
-import { redactorFor, redactStrings } from '../redact.js'
+import { redactStrings } from '../redact.js'
 import { cut, escapeJson } from '../escape.js'
 import { withSpinner } from '../terminal/progress.js'
 import { wantsColour } from '../terminal/span.js'
@@ -42,7 +42,7 @@ export async function doctorCommand(line: CommandLine, io: Io): Promise<number> 
   const { flags, args } = line
   const { format = 'plain' } = flags
   if (args.length > 1) throw new UsageError(`doctor: unexpected argument: ${args.slice(1).join(' ')}`)
-  const checks = redacted(line, await withSpinner('probing the monitors', io, runChecks(line, io)))
+  const checks = redactStrings(await withSpinner('probing the monitors', io, runChecks(line, io)))
   const json = (): string => `${escapeJson(JSON.stringify(checks, undefined, format === 'json' ? 0 : 4))}\n`
   // The format is cleared because the sink prefixes JSON output with an empty line, as `ceph` does.
   const sink = await openSink({ ...flags, format: undefined }, io)
@@ -58,12 +58,7 @@ export async function doctorCommand(line: CommandLine, io: Io): Promise<number> 
 
 /** Runs all `cephwire doctor` checks and returns the results as plain text, with secrets redacted. */
 export async function doctorReport(line: CommandLine, io: Pick<Io, 'env' | 'signal'>): Promise<string> {
-  return formatReport(redacted(line, await runChecks(line, io)), { colour: false })
-}
-
-/** Redacts the secrets in the results of checks, which quote the values of the command line. */
-function redacted({ overrides }: CommandLine, checks: readonly Check[]): readonly Check[] {
-  return redactStrings(checks, redactorFor(overrides.map(({ value }) => value)))
+  return formatReport(redactStrings(await runChecks(line, io)), { colour: false })
 }
 
 function formatReport(checks: readonly Check[], options: { readonly colour: boolean }): string {

@@ -206,9 +206,9 @@ export const path: Operand = ({ flags, next }) => {
  * @param what name of the argument in the error message, such as `lock id`
  */
 export const value =
-  (what: string, { mayBeEmpty = false } = {}): Operand =>
+  (what: string): Operand =>
   ({ operands, next }) => {
     const given = next()
-    if (given === undefined || (given === '' && !mayBeEmpty)) throw notSpecified(what)
+    if (given === undefined || given === '') throw notSpecified(what)
     return { values: [...operands.values, given] }
   }

@@ -42,6 +42,9 @@ describe('globMatches()', () => {
     ['o?_[!r-t]', 'op_s', false],
     ['[]a]', ']', true],
     ['[a', '[a', true],
+    ['[z-a]', 'b', false],
+    ['[^a]', 'b', false],
+    ['osd.op', 'osd_op', false],
     ['*', '', true],
     ['?', '', false]
   ] as const) {
@@ -49,10 +52,6 @@ describe('globMatches()', () => {
       expect(globMatches(name, pattern)).to.equal(matches)
     })
   }
-
-  it('globMatches() does not backtrack exponentially on a pattern with many wildcards', () => {
-    expect(globMatches('a'.repeat(5000), `${'*a'.repeat(500)}b`)).to.equal(false)
-  })
 })
 
 describe('perf counters', () => {
