@@ -7,6 +7,7 @@ import { contextOf, runCall } from './call.js'
 import * as admin from './cls/admin.js'
 import * as cls from './cls/rbd.js'
 import { bulkKinds, readBulkOptions } from './core/bulk.js'
+import { entriesOf, listedId } from './core/directory.js'
 import { imageError } from './core/errors.js'
 import { opKinds } from './core/header.js'
 import { linkedImage } from './core/linked-images.js'
@@ -75,13 +76,13 @@ export class Groups {
     const { namespace: given, ...op } = options
     const { pool: ref, poolLabel, namespace } = parsePoolSpec(this.#rados, pool, given, 'rbd.groups.list')
     const context = { client: this.#rados, operation: 'groups.list', pool: poolLabel, namespace }
-    const names: string[] = []
-    const read = async (rados: Rados): Promise<void> => {
+    const list = async (rados: Rados): Promise<readonly string[]> => {
       const directory = (await rados.openPool(ref, op)).with({ namespace })
-      const entries = cls.pages(directory, members.GROUP_DIRECTORY, admin.listGroups, ([name]) => name, op)
+      const entries = entriesOf(directory, members.GROUP_DIRECTORY, admin.listGroups, ([name]) => name, op)
+      const names: string[] = []
       for await (const [name] of entries) names.push(name)
+      return names
     }
-    const list = (rados: Rados): Promise<readonly string[]> => ignoreErrno('ENOENT', read(rados)).then(() => names)
     return runCall(this.#rados, () => context, list)
   }
 
@@ -289,10 +290,9 @@ async function locate(group: Group, image: ParsedImage, options: OpOptions): Pro
     throw imageError('EINVAL', group.pool, oid, 'The group and the image must be in the same namespace')
   }
   const pool = (await group.rados.openPool(image.pool, options)).with({ namespace })
-  if (image.isId) return { pool, id: name }
-  const found = await ignoreErrno('ENOENT', cls.read(pool, 'rbd_directory', [admin.getIdByName(name)], options))
-  if (found === undefined) throw imageError('ENOENT', group.pool, oid, `No such image: ${name}`)
-  return { pool, id: found[0] }
+  const id = image.isId ? name : await listedId(pool, name, options)
+  if (id === undefined) throw imageError('ENOENT', group.pool, oid, `No such image: ${name}`)
+  return { pool, id }
 }
 
 /** Looks up the names of a group's images, and returns the images sorted by pool ID and name. */

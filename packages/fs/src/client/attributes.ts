@@ -170,8 +170,7 @@ async function sendXattr(
     path: target.at,
     path2: { ino: 0n, path: name },
     args: encode(wire.setxattrArgs, { flags, osdmapEpoch: client.rados.epoch }),
-    // The request may be sent again after the caller has reused the buffer.
-    data: value && Uint8Array.from(value)
+    data: value
   })
 }
 

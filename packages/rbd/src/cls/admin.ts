@@ -66,11 +66,6 @@ export const decodeNamespace = (raw: RawNamespace): StoredNamespace =>
   Groups
 */
 
-export const getIdByName = (name: string): Query<string> => ({
-  method: 'dir_get_id',
-  input: encode(byteString, name),
-  output: string
-})
 export const listGroups = pagedQuery('group_dir_list', map(byteString, string))
 export const addGroup = update('group_dir_add', record({ name: byteString, id: string }))
 export const removeGroup = update('group_dir_remove', record({ name: byteString, id: string }))

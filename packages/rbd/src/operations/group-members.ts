@@ -7,10 +7,12 @@
 import { isErrno } from '@cephwire/rados'
 import { ignoreErrno } from '@cephwire/rados/internal'
 import * as admin from '../cls/admin.js'
+import { getIdByName } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
-import { generateId } from '../core/directory.js'
-import { ignoreMissingPool, imageError } from '../core/errors.js'
+import { generateId, lookUp } from '../core/directory.js'
+import { imageError } from '../core/errors.js'
 import { headerOid } from '../core/header.js'
+import { poolOf } from '../core/linked-images.js'
 import { notifyHeaderUpdate } from '../lock/maintenance.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 
@@ -54,9 +56,9 @@ export async function listEntries<T>(
  * @throws RadosError with ENOENT
  */
 export async function findGroup(rados: Rados, pool: Pool, name: string, options: OpOptions): Promise<Group> {
-  const found = await ignoreErrno('ENOENT', cls.read(pool, GROUP_DIRECTORY, [admin.getIdByName(name)], options))
-  if (found === undefined) throw imageError('ENOENT', pool, GROUP_DIRECTORY, 'No such group')
-  return { rados, pool, id: found[0] }
+  const id = await lookUp(pool, GROUP_DIRECTORY, getIdByName(name), options)
+  if (id === undefined) throw imageError('ENOENT', pool, GROUP_DIRECTORY, 'No such group')
+  return { rados, pool, id }
 }
 
 /**
@@ -76,11 +78,6 @@ export async function createGroup(rados: Rados, pool: Pool, name: string, option
     await pool.remove(groupOid({ id }), { timeout })
     throw imageError('EEXIST', pool, GROUP_DIRECTORY, 'The group already exists')
   }
-}
-
-/** Opens a member image's pool in the group's namespace. Returns undefined if the pool has been deleted. */
-export async function poolOf(group: Group, poolId: bigint, options: OpOptions): Promise<Pool | undefined> {
-  return (await ignoreMissingPool(group.rados.openPool(poolId, options)))?.with({ namespace: group.pool.namespace })
 }
 
 /**
@@ -115,7 +112,7 @@ export async function addMember(group: Group, pool: Pool, id: string, { signal, 
 export async function removeMember(group: Group, image: admin.MemberSpec, given: OpOptions): Promise<boolean> {
   const { id } = image
   const options = { timeout: given.timeout }
-  const pool = await poolOf(group, image.poolId, given)
+  const pool = await poolOf(group.rados, { poolId: image.poolId, namespace: group.pool.namespace }, given)
   await updateGroup(group, admin.setMember({ image, state: admin.MemberState.Incomplete }), given)
   let isForeign = false
   if (pool !== undefined) {
