@@ -38,7 +38,7 @@ const mutants: readonly Mutant[] = [
   {
     what: 'pings wait behind bulk data',
     file: SESSION,
-    code: 'isKeepalive ? this.isConnected : ',
+    code: 'bypassesQueues ? this.isConnected : ',
     instead: '',
     tests: ['test/objecter/osd-session.test.ts', 'backlog']
   },

@@ -8,7 +8,7 @@ import { Client } from './client/client.js'
 import { MAX_ID, readSettings } from './client/settings.js'
 import { Stalls } from './client/stalls.js'
 import { parsePath } from './core/arguments.js'
-import { Call, Calls } from './core/call.js'
+import { Call, FsCalls } from './core/call.js'
 import { isDirectory } from './core/constants.js'
 import { CephFsError, closedError, hasCode, ignoreCodes } from './core/errors.js'
 import { namesOf } from './mds/resolver.js'
@@ -190,7 +190,7 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
   const rados = await connectUntilAborted(connection, signal)
   const { mon } = rados
   const timeoutOf = (): number => timeout ?? mon.config.options.duration('rados_osd_op_timeout') ?? DEFAULT_TIMEOUT_MS
-  const calls = new Calls(clock, timeoutOf())
+  const calls = new FsCalls(clock, timeoutOf())
   const cleanups: (() => unknown)[] = []
   const onClosed = (): void => cleanups.splice(0).forEach(cleanup => void cleanup())
   let client: Client | undefined

@@ -3,12 +3,12 @@ import { createSystemClock } from '@cephwire/internal'
 import { MonCommandError } from '@cephwire/mon-client'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { Call, Calls } from '../src/core/call.js'
+import { Call, FsCalls } from '../src/core/call.js'
 import { connect, findSubvolume } from '../src/connect.js'
 
 /** Returns the message of the error for a subvolume whose path the manager refuses with `errno`. */
 async function refusalOf(subvolume: string, errno: number): Promise<string> {
-  const call = new Call(new Calls(createSystemClock({ ref: false }), 0), { syscall: 'mount' })
+  const call = new Call(new FsCalls(createSystemClock({ ref: false }), 0), { syscall: 'mount' })
   const mon = { mgrCommand: () => Promise.reject(new MonCommandError({ code: -errno, status: 'refused' })) }
   return (await rejection(findSubvolume(call, mon, 'cephfs', subvolume))).message
 }

@@ -38,7 +38,7 @@ export class Call {
 }
 
 /** Tracks the in-flight calls of a client, so that `close()` can reject new calls and wait for the rest. */
-export class Calls {
+export class RadosCalls {
   readonly #open = new Set<Call>()
   /** Number of in-flight ops. */
   #ops = 0

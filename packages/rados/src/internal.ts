@@ -26,7 +26,7 @@ export const sinceStall = (rados: Rados): number => rados.sinceStall
 export interface InternalPoolView extends PoolView {
   readonly truncation?: Truncation | undefined
   readonly cancelIfFull?: AbortSignal | undefined
-  readonly keepsOps?: 'sent' | 'all' | undefined
+  readonly survivesAbort?: 'sent' | 'all' | undefined
 }
 
 export const withView = (pool: Pool, view: InternalPoolView): Pool => pool.with(view)

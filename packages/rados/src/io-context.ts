@@ -22,7 +22,7 @@ export type ResolvedView = Omit<PoolView, 'snapshot'> & { readonly snapshot?: bi
 
 /** Request fields that an individual op sets in place of the defaults of its IoContext. */
 export type Overrides = Partial<
-  Pick<Request, 'locator' | 'writes' | 'freesSpace' | 'isKeepalive' | 'flags' | 'snapid' | 'linger' | 'since'>
+  Pick<Request, 'locator' | 'writes' | 'freesSpace' | 'bypassesQueues' | 'flags' | 'snapid' | 'linger' | 'since'>
 >
 
 /** A pool as it was looked up. After a cluster reset, which starts a new generation, its ID may belong to another pool. */
@@ -206,12 +206,12 @@ export class IoContext {
         writes,
         freesSpace: overrides.freesSpace ?? false,
         // Reads of a background handle bypass the throttle and blocked ops, as watch pings do.
-        isKeepalive: overrides.isKeepalive ?? (view.background === true && !writes),
+        bypassesQueues: overrides.bypassesQueues ?? (view.background === true && !writes),
         snapid: overrides.snapid ?? view.snapshot,
         snapContext: view.snapContext,
         beforeSend: view.beforeSend,
         cancelIfFull: view.cancelIfFull,
-        keepsOps: view.keepsOps,
+        survivesAbort: view.survivesAbort,
         mtime,
         chooseReplica: needsPrimary ? undefined : client.selectorFor(readPolicy ?? view.readPolicy),
         signal,

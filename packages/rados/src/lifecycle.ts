@@ -7,7 +7,7 @@
   The MonClient is closed only if this client owns it, and last: in-flight calls need it for osdmaps and connections.
 */
 import { closeOrDestroy, ProcessHold, raceSignal, readOptions, systemClock } from '@cephwire/internal'
-import { Calls } from './calls.js'
+import { RadosCalls } from './calls.js'
 import { closedError } from './errors.js'
 import { opKinds } from './pool-options.js'
 import type { MonClient } from '@cephwire/mon-client'
@@ -55,7 +55,7 @@ export function joinRequest(
 
 /** Tracks the in-flight calls, locks and watches of a Rados client, and implements its `close()` and `destroy()`. */
 export class Lifecycle implements OpOwner {
-  readonly calls = new Calls()
+  readonly calls = new RadosCalls()
   /** Keeps the process alive while a caller waits for something other than an op: the MonClient may have `ref: false`. */
   readonly processHold: ProcessHold = new ProcessHold({ enabled: true })
   isDestroyed = false

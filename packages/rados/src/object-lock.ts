@@ -54,7 +54,7 @@ export interface LockOpOptions extends OpOptions {
   /** Name in the trace. Default: not traced. */
   readonly operation?: string
   /** Whether the op is a lock renewal, which bypasses the throttle and any blocked ops. Default: false. */
-  readonly isKeepalive?: boolean
+  readonly bypassesQueues?: boolean
 }
 
 /** The interface through which an ObjectLock reaches its object and its client. */
@@ -74,8 +74,8 @@ const lockHost = (io: IoContext, oid: string): LockHost => ({
   ref: io.refOf(oid),
   key: objectKey({ request: { locator: io.locator, oid } }),
   mon: io.client.mon,
-  run: (request, { operation, isKeepalive = false, ...options } = {}) =>
-    io.run(operation, oid, request, wholeOutcome, options, { ...RETURNS_OUTPUT, isKeepalive }),
+  run: (request, { operation, bypassesQueues = false, ...options } = {}) =>
+    io.run(operation, oid, request, wholeOutcome, options, { ...RETURNS_OUTPUT, bypassesQueues }),
   hold: resource => io.client.lifecycle.hold(resource)
 })
 
@@ -234,7 +234,7 @@ export class ObjectLock implements AsyncDisposable {
       await this.#host.run([lockStep(this.#request, MUST_RENEW)], {
         signal: this.#renewals.signal,
         timeout: 0,
-        isKeepalive: true
+        bypassesQueues: true
       })
       if (!this.signal.aborted) this.#scheduleExpiry(since)
     } catch (cause) {

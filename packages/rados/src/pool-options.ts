@@ -133,7 +133,7 @@ export interface PoolView {
    * whose buffer is then free. Default: none.
    * @internal
    */
-  readonly keepsOps?: 'sent' | 'all' | undefined
+  readonly survivesAbort?: 'sent' | 'all' | undefined
   /**
    * Whether the ops maintain a lease or a lock, as the pings of a watch do. `Rados#close()` neither rejects nor awaits them
    * while it drains, and reads bypass the throttle and the order of ops on their object. Default: false.
@@ -171,7 +171,7 @@ export const execKinds = { writes: 'boolean', ...encodingKinds, ...opKinds } as 
 export const viewKinds = {
   beforeSend: 'function',
   cancelIfFull: 'signal',
-  keepsOps: ['sent', 'all'],
+  survivesAbort: ['sent', 'all'],
   background: 'boolean',
   namespace: 'string',
   locator: 'string',

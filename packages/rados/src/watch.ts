@@ -35,7 +35,7 @@ export interface LingerHost {
   run(
     request: readonly Step<unknown>[],
     options?: OpOptions,
-    more?: Partial<Pick<Request, 'linger' | 'isKeepalive' | 'since'>>,
+    more?: Partial<Pick<Request, 'linger' | 'bypassesQueues' | 'since'>>,
     operation?: string
   ): Promise<Outcome>
   /** Allocates a cookie, and subscribes to the MWatchNotify events for that cookie until `stop()` is called. */
@@ -227,9 +227,9 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
   async #send(op: number, gen: number, options: OpOptions, since?: number): Promise<void> {
     const sentAt = systemClock.now()
     // Registering may have to write the object. Pings and reconnects are not traced.
-    const isKeepalive = op !== OsdWatchOp.Watch
-    const overrides = { linger: this.#linger, since, isKeepalive }
-    await this.#host.run([steps.watch(this.cookie, op, gen)], options, overrides, isKeepalive ? undefined : 'watch')
+    const bypassesQueues = op !== OsdWatchOp.Watch
+    const overrides = { linger: this.#linger, since, bypassesQueues }
+    await this.#host.run([steps.watch(this.cookie, op, gen)], options, overrides, bypassesQueues ? undefined : 'watch')
     this.#confirmedAt = sentAt
   }
 
@@ -239,7 +239,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
     let acked: Promise<void> | undefined
     const send = (payload: BytesLike, timeout: number | undefined): Promise<void> =>
       (acked ??= this.#host
-        .run([steps.notifyAck(notifyId, this.cookie, payload)], { timeout }, { isKeepalive: true }, 'notifyAck')
+        .run([steps.notifyAck(notifyId, this.cookie, payload)], { timeout }, { bypassesQueues: true }, 'notifyAck')
         .then(() => undefined))
     const reply: Notification['reply'] = (payload = '', options?) =>
       joinRequest('notification.reply', options, timeout => send(payload, timeout))
@@ -316,7 +316,7 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
   async #unwatch(timeout = UNWATCH_TIMEOUT_MS): Promise<void> {
     const unwatch = [steps.watch(this.cookie, OsdWatchOp.Unwatch, 0)]
     try {
-      await this.#host.run(unwatch, { timeout }, { isKeepalive: true }, 'unwatch')
+      await this.#host.run(unwatch, { timeout }, { bypassesQueues: true }, 'unwatch')
     } catch (error) {
       // The watch was removed with its object or pool.
       if (!isErrno(error, 'ENOENT') && !(error instanceof PoolNotFoundError)) throw error

@@ -50,7 +50,7 @@ async function tellEach(
   let exitCode: number = ExitCode.Ok
   for (const endpoint of endpoints) {
     const result = await (endpoints.length > 1
-      ? runReportingTimeout(endpoint, request, io)
+      ? runReportingFailure(endpoint, request, io)
       : runCommand(endpoint, request, io))
     const prefix = prefixesOutput ? `${endpoint.name}: ` : ''
     await sink.put(result.output, prefix)
@@ -64,7 +64,7 @@ async function tellEach(
  * Runs a `tell` command on one daemon. An unreachable daemon yields an ETIMEDOUT result instead of an exception, so
  * that a command such as `tell osd.*` continues with the next daemon.
  */
-async function runReportingTimeout(endpoint: Endpoint, request: CommandRequest, io: Io): Promise<CommandResult> {
+async function runReportingFailure(endpoint: Endpoint, request: CommandRequest, io: Io): Promise<CommandResult> {
   try {
     return await runCommand(endpoint, request, io)
   } catch (error) {

@@ -125,7 +125,7 @@ async function prepareObject(
 
 /** Writer that stores one object for `rados import`. It batches small sections of the export file into one write op. */
 class ObjectWriter {
-  readonly #job: PoolContext
+  readonly #context: PoolContext
   readonly #pool: Pool
   readonly #oid: string
   #op
@@ -139,7 +139,7 @@ class ObjectWriter {
   #remainder = Buffer.alloc(0)
 
   constructor(context: PoolContext, pool: Pool, oid: string) {
-    this.#job = context
+    this.#context = context
     this.#pool = pool
     this.#oid = oid
     this.#op = pool.writeOp(oid)
@@ -183,7 +183,7 @@ class ObjectWriter {
   }
 
   async #flush(): Promise<void> {
-    await this.#op.run(this.#job.op)
+    await this.#op.run(this.#context.op)
     this.#op = this.#pool.writeOp(this.#oid)
     this.#pendingBytes = 0
   }
@@ -193,8 +193,8 @@ class ObjectWriter {
    * import continue.
    */
   async #omap(what: string, op: ReturnType<Pool['writeOp']>): Promise<void> {
-    if ((await ignoreErrno('ENOTSUP', op.run(this.#job.op))) !== undefined) return
-    await printStderr(this.#job.io, `${what} failed: (95) Operation not supported`)
+    if ((await ignoreErrno('ENOTSUP', op.run(this.#context.op))) !== undefined) return
+    await printStderr(this.#context.io, `${what} failed: (95) Operation not supported`)
   }
 
   async end(): Promise<void> {

@@ -3,9 +3,9 @@ import { linuxErrno } from '@cephwire/internal'
 import { errnoText } from '@cephwire/mon-client'
 import type { CephErrorOptions } from '@cephwire/codec'
 
-/** `ERR_CEPH_CLI_RADOS`: a tool's command failed. The message is printed on stderr as it is. */
+/** `ERR_CEPH_CLI_TOOL`: a tool's command failed. The message is printed on stderr as it is. */
 export class ToolError extends CephError {
-  override readonly code = 'ERR_CEPH_CLI_RADOS'
+  override readonly code = 'ERR_CEPH_CLI_TOOL'
   /**
    * Exit code to use if the failed command is an `rbd` command, normally an errno. `rados` ignores this field and exits
    * with 1.

@@ -109,10 +109,10 @@ export class FileState {
     const { truncateSeq, truncateSize, changeAttr } = from
     if (changeAttr > this.changeAttr) this.changeAttr = changeAttr
     // A failover can undo a truncation whose reply was unsafe. A write that carried it would truncate the objects.
-    const replaces = this.awaitsSize && this.isSettled
+    const isAuthoritative = this.awaitsSize && this.isSettled
     this.awaitsSize = false
-    if (!replaces && truncateSeq < this.data.truncateSeq) return
-    if (!replaces && truncateSeq === this.data.truncateSeq) this.size = Math.max(this.size, Number(from.size))
+    if (!isAuthoritative && truncateSeq < this.data.truncateSeq) return
+    if (!isAuthoritative && truncateSeq === this.data.truncateSeq) this.size = Math.max(this.size, Number(from.size))
     else {
       this.size = Number(from.size)
       this.wantedMaxSize = 0

@@ -16,7 +16,7 @@ import { isDirectory, isFile } from '../core/constants.js'
 import { ignoreCodes } from '../core/errors.js'
 import type { Clock } from '@cephwire/internal'
 import type { InodeStat, SnapRealmInfo } from '@cephwire/messages/internal/mds'
-import type { Calls } from '../core/call.js'
+import type { FsCalls } from '../core/call.js'
 import type { MdsClient } from '../mds/mds-client.js'
 
 type Resource = 'bytes' | 'files'
@@ -63,12 +63,12 @@ const usageOf = ({ reported, credit }: Account): number => Math.max(0, reported 
 export class Quotas {
   readonly #mds: MdsClient
   /** Calls of the client itself. A refresh can outlive the call that has started it. */
-  readonly #background: Calls
+  readonly #background: FsCalls
   readonly #clock: Clock
   readonly #isEnabled: boolean
   readonly #realms = new Map<bigint, RealmQuota>()
 
-  constructor(mds: MdsClient, background: Calls, isEnabled: boolean) {
+  constructor(mds: MdsClient, background: FsCalls, isEnabled: boolean) {
     this.#isEnabled = isEnabled
     this.#mds = mds
     this.#background = background

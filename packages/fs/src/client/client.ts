@@ -16,7 +16,7 @@ import { BlocklistedError, RadosClosedError, RadosError, RadosTimeoutError } fro
 import { Caps } from '../caps/caps.js'
 import { Quotas } from '../caps/quota.js'
 import { SizeCheck } from '../caps/size-check.js'
-import { Call, Calls } from '../core/call.js'
+import { Call, FsCalls } from '../core/call.js'
 import { constants } from '../core/constants.js'
 import {
   CephFsClosedError,
@@ -106,7 +106,7 @@ export class Client {
   readonly identity: Identity
   readonly umask: number
   readonly settings: ClientSettings
-  readonly calls: Calls
+  readonly calls: FsCalls
   readonly ranks: Ranks
   readonly mds: MdsClient
   readonly caps: Caps
@@ -121,7 +121,7 @@ export class Client {
   readonly #onClosed: () => void
   readonly #pools = new Map<number, Pool>()
   /** Calls that the client makes itself. They continue while `destroy()` flushes. */
-  readonly #background: Calls
+  readonly #background: FsCalls
   #closed: Promise<void> | undefined
   #destroyed: Promise<void> | undefined
 
@@ -144,8 +144,8 @@ export class Client {
     this.umask = umask
     this.settings = settings ?? defaultSettings
     this.#onClosed = onClosed
-    this.calls = new Calls(clock, timeout, stalls)
-    this.#background = new Calls(clock, 0)
+    this.calls = new FsCalls(clock, timeout, stalls)
+    this.#background = new FsCalls(clock, 0)
     const request = (op: number, ino: bigint, args: Uint8Array, rank?: number): Promise<unknown> =>
       this.mds.request(new Call(this.#background, { syscall: 'open' }), { op, path: { ino, path: '' }, args, rank })
     this.caps = new Caps({

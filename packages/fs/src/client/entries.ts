@@ -67,9 +67,15 @@ async function checkCreation(client: Client, call: Call, parent: Parent, kind: '
 }
 
 /** Creates a directory. Only a path that the user has named may be that of a new snapshot in `.snap`. */
-export async function mkdir(client: Client, call: Call, path: string, mode: number, isNamed = false): Promise<void> {
+export async function mkdir(
+  client: Client,
+  call: Call,
+  path: string,
+  mode: number,
+  mayBeSnapshot = false
+): Promise<void> {
   const parent = await client.resolver.resolveParent(call, path)
-  if (isNamed && isSnapDir(parent.dir) && isEntryName(parent.name))
+  if (mayBeSnapshot && isSnapDir(parent.dir) && isEntryName(parent.name))
     return changeSnapshot(client, call, parent.dir, parent.name, MdsOp.Mksnap)
   await checkCreation(client, call, parent, 'directory')
   // As on Linux, a new directory gets neither setuid nor setgid from its mode.

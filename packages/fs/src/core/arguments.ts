@@ -32,7 +32,7 @@ export type Kinds = Readonly<Record<string, OptionKind>>
 
 export const callKinds = { signal: 'signal', timeout: 'number' } as const satisfies OptionKinds<CallOptions>
 
-const MAX_ID = 0xffff_ffff
+const MAX_UINT32 = 0xffff_ffff
 const { O_RDONLY, O_WRONLY, O_RDWR, O_CREAT, O_EXCL, O_TRUNC, O_APPEND, O_SYNC } = constants
 const KNOWN_FLAGS = Object.entries(constants).reduce((all, [name, bit]) => (name.startsWith('O_') ? all | bit : all), 0)
 
@@ -42,7 +42,7 @@ export const invalidType = (name: string, expected: string): TypeError =>
 export const invalidValue = (name: string, expected: string, code = 'ERR_INVALID_ARG_VALUE'): TypeError =>
   Object.assign(argumentError('ERR_INVALID_ARG_VALUE', `The argument '${name}' must be ${expected}`), { code })
 
-export const outOfRange = (name: string, expected: string): RangeError =>
+export const nodeRangeError = (name: string, expected: string): RangeError =>
   argumentError('ERR_OUT_OF_RANGE', `The value of "${name}" is out of range. It must be ${expected}`)
 
 /**
@@ -102,7 +102,8 @@ export function encodeName(name: string, encoding: NameEncoding | undefined): st
 
 export function parseInteger(value: unknown, name: string, min = 0, max = Number.MAX_SAFE_INTEGER): number {
   if (typeof value !== 'number') throw invalidType(name, 'of type number')
-  if (!Number.isInteger(value) || value < min || value > max) throw outOfRange(name, `an integer from ${min} to ${max}`)
+  if (!Number.isInteger(value) || value < min || value > max)
+    throw nodeRangeError(name, `an integer from ${min} to ${max}`)
   return value
 }
 
@@ -120,13 +121,13 @@ export const parseLength = (length: unknown): number =>
 export function parseMode(mode: unknown, fallback?: number): number {
   if (typeof mode === 'string' && !/^[0-7]+$/.test(mode)) throw invalidValue('mode', 'an integer or an octal string')
   const value = typeof mode === 'string' ? parseInt(mode, 8) : (mode ?? fallback)
-  return parseInteger(value, 'mode', 0, MAX_ID) & PERMISSION_BITS
+  return parseInteger(value, 'mode', 0, MAX_UINT32) & PERMISSION_BITS
 }
 
 /** Returns a uid or a gid; undefined for -1, which leaves it unchanged. */
 function parseId(id: unknown, name: string): number | undefined {
-  const value = parseInteger(id, name, -1, MAX_ID)
-  return value === -1 || value === MAX_ID ? undefined : value
+  const value = parseInteger(id, name, -1, MAX_UINT32)
+  return value === -1 || value === MAX_UINT32 ? undefined : value
 }
 
 export const parseOwner = (uid: unknown, gid: unknown): Record<'uid' | 'gid', number | undefined> => ({
@@ -153,7 +154,7 @@ export function parseFlags(flags: unknown, fallback: string): number {
 /** Converts a time to Ceph's format, which ranges from 1970 to 2106. */
 export function parseTime(time: unknown, name: string): Utime {
   const nanos = nanosOf(time, name)
-  if (nanos < 0n || nanos >= 2n ** 32n * 1_000_000_000n) throw outOfRange(name, 'a time from 1970 to 2106')
+  if (nanos < 0n || nanos >= 2n ** 32n * 1_000_000_000n) throw nodeRangeError(name, 'a time from 1970 to 2106')
   return { sec: Number(nanos / 1_000_000_000n), nsec: Number(nanos % 1_000_000_000n) }
 }
 

@@ -49,13 +49,13 @@ export class Call implements CallRef {
   readonly timeout: number
   /** Undefined if the call does not wait out stalls, as with a timeout of its own. */
   stalls: StallPolicy | undefined
-  readonly #calls: Calls
+  readonly #calls: FsCalls
   /** Number of changes that have been sent and not refused. The steps of a call share the counter. */
   #changes = { count: 0 }
   /** Paths of the incomplete files that the call and its steps have failed to remove. */
   #leftovers: string[] = []
 
-  constructor(calls: Calls, { syscall, path, dest }: CallRef, { signal, timeout }: CallOptions = {}) {
+  constructor(calls: FsCalls, { syscall, path, dest }: CallRef, { signal, timeout }: CallOptions = {}) {
     this.#calls = calls
     this.syscall = syscall
     this.path = path
@@ -189,7 +189,7 @@ export class Call implements CallRef {
 }
 
 /** Tracks the calls in flight, so that `close()` can wait for them and `destroy()` can abort them. */
-export class Calls {
+export class FsCalls {
   readonly clock: Clock
   /** Default timeout in milliseconds. */
   readonly timeout: number

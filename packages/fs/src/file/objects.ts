@@ -144,7 +144,7 @@ export async function writeObjects(
       const view = withView(pool, {
         snapContext: ref.snapContext,
         full: 'try',
-        keepsOps: 'sent',
+        survivesAbort: 'sent',
         beforeSend,
         ...viewOf(ref, object)
       })

@@ -6,7 +6,7 @@ import { finished, Readable, Writable } from 'node:stream'
 import { ReadableStream } from 'node:stream/web'
 import { destroyOnAbort, ownBuffer } from '@cephwire/internal'
 import { ChunkWriter, PREMATURE_CLOSE } from '@cephwire/internal/streams'
-import { outOfRange, parseData, parseInteger } from '../core/arguments.js'
+import { nodeRangeError, parseData, parseInteger } from '../core/arguments.js'
 import { CHUNK_BYTES, CHUNKS_IN_FLIGHT, dataOf } from './file-io.js'
 import type { DataExtent } from '@cephwire/rados'
 import type { Call } from '../core/call.js'
@@ -46,7 +46,7 @@ export interface StreamSource {
 
 /** Returns the offset after the last byte of a range. */
 export function endOf({ start = 0, end = Infinity }: RangeOptions): number {
-  if (end !== Infinity && parseInteger(end, 'end') < start) throw outOfRange('start', `at most "end" (${end})`)
+  if (end !== Infinity && parseInteger(end, 'end') < start) throw nodeRangeError('start', `at most "end" (${end})`)
   return end + 1
 }
 

@@ -48,7 +48,7 @@ export interface MdsClientHost {
 
 const { MdsOp } = wire
 /** Time after which a request is assumed to wait for a journal flush that no client has requested. */
-const STALL_MS = 200
+const NUDGE_INTERVAL_MS = 200
 /** Time that a request waits for a stopping rank with which the client has no session. */
 const REDIRECT_DELAY_MS = 1000
 
@@ -69,7 +69,7 @@ export class MdsClient {
   /** Latest unsafe change of each inode. */
   readonly #unsafe = new Map<bigint, Request>()
   readonly #rankHints = new RankHints()
-  #cancelStallTimer: (() => void) | undefined
+  #cancelNudgeTimer: (() => void) | undefined
   #cancelRedirectTimer: (() => void) | undefined
 
   constructor(host: MdsClientHost) {
@@ -155,7 +155,7 @@ export class MdsClient {
       if (isChange(request)) request.dequeue = this.#changes.push(request.tid)
       this.#send(request)
     }
-    this.#watchForStalls()
+    this.#scheduleNudge()
   }
 
   /** Sends a request if its rank is ready. Otherwise `resume()` tries again. */
@@ -301,11 +301,11 @@ export class MdsClient {
   }
 
   /** While requests are pending, regularly asks for journal flushes, and sends the requests that no longer have to wait. */
-  #watchForStalls(): void {
-    if (this.#cancelStallTimer !== undefined || (this.#requests.size === 0 && !this.#throttle.hasWaiters)) return
+  #scheduleNudge(): void {
+    if (this.#cancelNudgeTimer !== undefined || (this.#requests.size === 0 && !this.#throttle.hasWaiters)) return
     const newest = lastTid
-    this.#cancelStallTimer = setTimer(this.#host.clock, STALL_MS, () => {
-      this.#cancelStallTimer = undefined
+    this.#cancelNudgeTimer = setTimer(this.#host.clock, NUDGE_INTERVAL_MS, () => {
+      this.#cancelNudgeTimer = undefined
       const [first] = this.#requests.keys()
       if (first !== undefined && first <= newest) this.#host.ranks.flushJournals()
       this.resume()
@@ -354,7 +354,7 @@ export class MdsClient {
 
   /** Drops all requests. Their calls have been stopped. */
   stop(): void {
-    this.#cancelStallTimer?.()
+    this.#cancelNudgeTimer?.()
     this.#cancelRedirectTimer?.()
     this.#requests.clear()
   }

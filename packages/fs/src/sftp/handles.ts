@@ -10,7 +10,7 @@ import type { Reply } from './protocol.js'
 /** Maximum number of open files and directories of one session. */
 export const MAX_HANDLES = 1024
 
-export interface OpenFile {
+export interface SftpFile {
   readonly path: string
   readonly handle: FileHandle
   readonly io: BulkIo
@@ -18,7 +18,7 @@ export interface OpenFile {
   readonly flags: number
 }
 
-export interface OpenDir {
+export interface SftpDir {
   readonly path: string
   readonly handle: Dir
   /** Names that are listed before the entries of `handle`, and have not been sent yet. */
@@ -27,7 +27,7 @@ export interface OpenDir {
 
 /** The files and directories that one SFTP client has open. No handle is issued twice. */
 export class Handles {
-  readonly #open = new Map<string, OpenFile | OpenDir>()
+  readonly #open = new Map<string, SftpFile | SftpDir>()
   readonly #readingAhead = new Set<BulkIo>()
   #opening = 0
   #issued = 0
@@ -54,14 +54,14 @@ export class Handles {
   }
 
   /** @throws Refusal with `status` unless the handle is that of an open file */
-  file(handle: Buffer, status: number = Status.Failure): OpenFile {
+  file(handle: Buffer, status: number = Status.Failure): SftpFile {
     const found = this.#open.get(handle.toString('latin1'))
     if (found === undefined || !('io' in found)) throw new Refusal(status, 'The handle is not that of an open file')
     return found
   }
 
   /** @throws Refusal unless the handle is that of an open directory */
-  dir(handle: Buffer): OpenDir {
+  dir(handle: Buffer): SftpDir {
     const found = this.#open.get(handle.toString('latin1'))
     if (found === undefined || 'io' in found) {
       throw new Refusal(Status.Failure, 'The handle is not that of an open directory')
@@ -70,7 +70,7 @@ export class Handles {
   }
 
   /** Makes a handle invalid, and returns what the caller has to close. */
-  remove(handle: Buffer): OpenFile | OpenDir {
+  remove(handle: Buffer): SftpFile | SftpDir {
     const key = handle.toString('latin1')
     const found = this.#open.get(key)
     if (found === undefined) throw new Refusal(Status.NoSuchFile, 'The handle is not open')
@@ -89,7 +89,7 @@ export class Handles {
     return settleAll(Array.from(this.#open.values(), ({ handle }) => handle.close()))
   }
 
-  async #add(open: () => Promise<OpenFile | OpenDir>): Promise<Reply> {
+  async #add(open: () => Promise<SftpFile | SftpDir>): Promise<Reply> {
     if (this.#open.size + this.#opening >= MAX_HANDLES) {
       throw new Refusal(Status.Failure, `A session may have at most ${MAX_HANDLES} open files and directories`)
     }

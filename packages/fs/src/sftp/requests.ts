@@ -66,7 +66,7 @@ const inspect = (run: Job['run']): Job => ({ claims: [reading(TREE), reading(ALL
 const changeTree = (run: Job['run']): Job => ({ claims: [writing(TREE)], run })
 const changeFile = (run: Job['run']): Job => ({ claims: [writing(TREE), writing(ALL_FILES)], run })
 
-function checkWritable({ readOnly }: Context): void {
+function refuseIfReadOnly({ readOnly }: Context): void {
   if (readOnly) throw new Refusal(Status.PermissionDenied, 'The server is read-only')
 }
 
@@ -79,7 +79,7 @@ function open(packet: PacketReader, context: Context): Job {
   const bitIf = (flag: number, bit: number): number => ((given & flag) === 0 ? 0 : bit)
   const access = bitIf(OpenFlag.Write, bitIf(OpenFlag.Read, O_RDWR) || O_WRONLY)
   const changes = bitIf(OpenFlag.Creat, O_CREAT) | bitIf(OpenFlag.Trunc, O_TRUNC)
-  if (access !== O_RDONLY || changes !== 0) checkWritable(context)
+  if (access !== O_RDONLY || changes !== 0) refuseIfReadOnly(context)
   const flags = access | changes | bitIf(OpenFlag.Append, O_APPEND) | bitIf(OpenFlag.Excl, O_EXCL)
   const mayTruncate = (flags & O_TRUNC) !== 0 && (~flags & (O_CREAT | O_EXCL)) !== 0
   const kind = mayTruncate ? changeFile : changes === 0 ? lookUp : changeTree
@@ -291,7 +291,7 @@ function realpath(packet: PacketReader, { fs }: Context): Job {
 const change =
   (request: Request): Request =>
   (packet, context) => {
-    checkWritable(context)
+    refuseIfReadOnly(context)
     return request(packet, context)
   }
 

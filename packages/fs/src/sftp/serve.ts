@@ -1,5 +1,5 @@
 import { checkInstance, onAbort, readOptions, timers } from '@cephwire/internal'
-import { Session } from './session.js'
+import { SftpSession } from './session.js'
 import type { Duplex } from 'node:stream'
 import type { OptionKinds } from '@cephwire/internal'
 import type { CephFs } from '../cephfs.js'
@@ -47,7 +47,7 @@ export async function serveSftp(fs: CephFs, stream: Duplex, options: ServeSftpOp
   for (const method of ['read', 'write']) checkInstance(stream, method, 'a Duplex stream', 'serveSftp')
   const { readOnly = false, privileged = false, signal, onError } = readOptions(options, serveKinds, 'serveSftp')
   const report = (error: Error): void => timers.nextTick(() => onError?.(error))
-  const session = new Session({ fs, stream, readOnly, privileged, onError: report })
+  const session = new SftpSession({ fs, stream, readOnly, privileged, onError: report })
   if (signal?.aborted === true) session.fail(signal.reason)
   const unsubscribe = onAbort(signal, () => session.fail(signal?.reason))
   await session.run().finally(unsubscribe)

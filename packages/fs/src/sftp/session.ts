@@ -51,7 +51,7 @@ function statusOf(error: Error): number {
 const isOrdinary = (error: Error): boolean =>
   error instanceof Refusal || hasCode(error, 'EEXIST', 'ENOTEMPTY', 'EISDIR')
 
-export class Session {
+export class SftpSession {
   readonly #init: SessionInit
   readonly #channel: Channel
   readonly #context: Context

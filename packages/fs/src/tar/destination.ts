@@ -43,7 +43,7 @@ export interface FoundDirectory extends Resolved {
   readonly isNew: boolean
 }
 
-export type FileData = Iterable<DataExtent> | AsyncIterable<DataExtent>
+export type EntryData = Iterable<DataExtent> | AsyncIterable<DataExtent>
 
 const { S_IRUSR, S_IWUSR, S_IRWXU } = constants
 const PRIVATE_MODE = S_IRUSR | S_IWUSR
@@ -96,7 +96,7 @@ export class Destination {
   }
 
   /** Creates a regular file. Blocks of zeros become holes. */
-  file(size: number, data: FileData, metadata: Metadata): Promise<void> {
+  file(size: number, data: EntryData, metadata: Metadata): Promise<void> {
     const call = this.#call
     const create = (name: string): Promise<FileIo> =>
       createEntry(this.#client, call, entryAt(this.#dir, name), { mode: PRIVATE_MODE, data: encodeAcls(metadata) })
@@ -191,7 +191,7 @@ async function setXattrs(client: Client, call: Call, target: Target, xattrs: Met
 }
 
 /** Returns whether an entry sets the permissions and the xattrs of its directory. One without an owner must not open up an old one. */
-const governs = (metadata: Metadata, dir: FoundDirectory): boolean => dir.isNew || hasOwner(metadata)
+const setsPermissions = (metadata: Metadata, dir: FoundDirectory): boolean => dir.isNew || hasOwner(metadata)
 
 /** Gives a directory the owner, the ACLs and the xattrs of an entry. Its owner can still create entries. */
 export async function updateDirectory(
@@ -200,7 +200,7 @@ export async function updateDirectory(
   dir: FoundDirectory,
   metadata: Metadata
 ): Promise<void> {
-  if (!governs(metadata, dir)) return
+  if (!setsPermissions(metadata, dir)) return
   const { acls, xattrs } = metadata
   const inode = await client.resolver.refresh(call, dir, xattrMask())
   await sendSetattr(client, call, dir, attributesOf(dir, metadata, S_IRWXU))
@@ -214,7 +214,7 @@ export async function updateDirectory(
 /** Gives a directory its mode and its times, after the last entry has been created in it. */
 export function finishDirectory(client: Client, call: Call, dir: FoundDirectory, metadata: Metadata): Promise<void> {
   const { mtime, atime } = metadata.attributes
-  const attributes = governs(metadata, dir) ? attributesOf(dir, metadata) : { mtime, atime }
+  const attributes = setsPermissions(metadata, dir) ? attributesOf(dir, metadata) : { mtime, atime }
   // The mask of an ACL that stays has to follow the mode.
   return (dir.isNew ? sendSetattr : setAttributes)(client, call, dir, attributes)
 }

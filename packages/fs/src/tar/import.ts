@@ -33,7 +33,7 @@ import type { PathLike } from '../core/arguments.js'
 import type { Call } from '../core/call.js'
 import type { Resolved } from '../mds/resolver.js'
 import type { LookUpId } from './acl-text.js'
-import type { FileData, FoundDirectory, Metadata } from './destination.js'
+import type { EntryData, FoundDirectory, Metadata } from './destination.js'
 import type { TarEntry, TarOptions } from './format.js'
 
 /** Options of `importTar()`. */
@@ -233,7 +233,7 @@ class Import {
       const isLarge = format.totalLength(entry.extents) > CHUNK_BYTES || entry.extents.length > MAX_BUFFERED_EXTENTS
       const buffered: DataExtent[] = []
       if (!isLarge) for await (const extent of reader.data(entry)) buffered.push(extent)
-      const data: FileData = isLarge ? reader.data(entry) : buffered
+      const data: EntryData = isLarge ? reader.data(entry) : buffered
       const written = start(async destination => {
         const free = await client.quotas.freeBytes(call, (await parent).realms)
         const isTight = free < Math.min(entry.size * format.ENTRIES_IN_FLIGHT, entry.size + format.BUFFERED_BYTES)

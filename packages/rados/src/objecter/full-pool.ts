@@ -37,7 +37,7 @@ export function opsBefore(op: Op, ops: Iterable<Op>): Op[] {
  * OSDs reply to writes on one object in order, so the OSD has dropped those writes.
  */
 export function markOvertaken(op: Op, inFlight: Iterable<Op>): void {
-  const isWrite = ({ request }: Op): boolean => request.writes && request.isKeepalive !== true
+  const isWrite = ({ request }: Op): boolean => request.writes && request.bypassesQueues !== true
   if (isWrite(op) && ignoresFull(op.request))
     for (const other of opsBefore(op, inFlight)) other.isOvertaken = isWrite(other)
 }
@@ -58,8 +58,8 @@ export function onCancel(op: Op, cancel: () => void): void {
 
 /** Decides how to handle an op when `blocker`, the first blocked op on the same object, cannot be sent yet. */
 export function resolveConflict(op: Op, blocker: Op): 'pass' | 'wait' | 'supersede' | 'fail' {
-  const { isKeepalive, writes, freesSpace, flags = 0 } = op.request
-  if (blocker === op || isKeepalive === true) return 'pass'
+  const { bypassesQueues, writes, freesSpace, flags = 0 } = op.request
+  if (blocker === op || bypassesQueues === true) return 'pass'
   if (!waitsForSpace(blocker)) return 'wait'
   // A write that was sent before the pool became full may have been executed, and the read must then see it.
   if (!writes) return blocker.attempts === 0 ? 'pass' : 'wait'

@@ -26,7 +26,7 @@ export class LingerOps {
     const { linger } = request
     if (linger === undefined || this.#registrations.has(linger)) return
     // Targeted as a keepalive, since OSDs keep their watches while writes are paused or the pool is full.
-    this.#registrations.set(linger, { request: { ...request, isKeepalive: true }, session, target })
+    this.#registrations.set(linger, { request: { ...request, bypassesQueues: true }, session, target })
     onAbort(linger.signal, () => this.#registrations.delete(linger))
   }
 

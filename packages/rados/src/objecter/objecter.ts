@@ -86,7 +86,7 @@ const MAX_PRECONNECTED_OSDS = 8
 const REDIRECT_FLAGS = OsdFlag.Redirected | OsdFlag.IgnoreCache | OsdFlag.IgnoreOverlay
 
 /** Returns whether an op keeps its place among the ops on its object. Pings and renewals pass all others. */
-const isOrdered = ({ request }: Op): boolean => request.isKeepalive !== true
+const isOrdered = ({ request }: Op): boolean => request.bypassesQueues !== true
 
 const oversizedError =
   (subject: string, cause: Error): ErrorFactory =>
@@ -169,8 +169,8 @@ export class Objecter {
   submit(given: Request): Promise<Outcome> {
     return new Promise((resolve, reject) => {
       const request = this.#writes.orderAfterWrites(given)
-      const { signal, linger, isKeepalive = false } = request
-      if (request.keepsOps !== 'all') signal?.throwIfAborted()
+      const { signal, linger, bypassesQueues = false } = request
+      if (request.survivesAbort !== 'all') signal?.throwIfAborted()
       this.throwIfStopped(request)
       if (request.generation !== this.osdmap.generation) throw clusterResetError(request.ref, false)
       linger?.signal.throwIfAborted()
@@ -182,7 +182,7 @@ export class Objecter {
           `${bytes} bytes exceed the maximum op size: write them in parts`
         )
       }
-      const isOrderedWrite = request.writes && !isKeepalive
+      const isOrderedWrite = request.writes && !bypassesQueues
       if (isOrderedWrite) this.#skipProbes(request)
       const probe = probeFor(request)
       const budget = probe === undefined ? bytes + outputBytes(request.steps) : probeBudget(this.limits)
@@ -193,7 +193,7 @@ export class Objecter {
       if (signal !== undefined) cleanups.push(onAbort(signal, () => this.#handleAbort(op, signal)))
       if (linger !== undefined) cleanups.push(onAbort(linger.signal, () => this.#fail(op, linger.signal.reason)))
       const mayOvertake = op.throttle !== this.#throttle || this.#fullPoolThrottle.hasWaiters
-      if (mayOvertake && !isKeepalive) this.#admitEarlierOps(op)
+      if (mayOvertake && !bypassesQueues) this.#admitEarlierOps(op)
       if (isOrderedWrite) cleanups.push(this.#writes.add(request.oid))
       if (probe !== undefined) cleanups.push(this.#probes.add(op))
       this.#ops.set(op.tid, op)
@@ -204,7 +204,7 @@ export class Objecter {
 
   /** Returns the throttle of an op. Pings, renewals and the writes that a full pool accepts have none. */
   #throttleFor(request: Request): Throttle | undefined {
-    if (request.isKeepalive === true) return undefined
+    if (request.bypassesQueues === true) return undefined
     if (!fullPool.isSentDespiteFull(this.osdmap.newest, request)) return this.#throttle
     return request.writes ? undefined : this.#fullPoolThrottle
   }

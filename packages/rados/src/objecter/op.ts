@@ -54,7 +54,7 @@ export interface Request extends TargetSpec {
   /** Signal that fails the op if it waits for space. */
   readonly cancelIfFull?: AbortSignal | undefined
   /** Makes the op outlive the abort of `signal`: once it has been sent, or always. */
-  readonly keepsOps?: 'sent' | 'all' | undefined
+  readonly survivesAbort?: 'sent' | 'all' | undefined
   /** Modification time that a write records. Default: now. */
   readonly mtime?: Date | undefined
   readonly signal?: AbortSignal | undefined
@@ -125,7 +125,7 @@ export class Op implements SessionOp, Timed {
   constructor(request: Request, budget: number, resolve: Op['resolve'], reject: Op['reject']) {
     const { timeout, since = systemClock.now() } = request
     this.request = request
-    this.signal = request.keepsOps === 'all' ? undefined : request.signal
+    this.signal = request.survivesAbort === 'all' ? undefined : request.signal
     this.deadline = timeout > 0 ? since + timeout : Infinity
     this.budget = budget
     this.resolve = resolve
@@ -168,7 +168,7 @@ export function encodeOp(op: Op, features: bigint, globalId: bigint, priority: n
   const { seq, snaps } = snapContext
   const { locator, pg, hash, shard, epoch } = target!
   op.attempts++
-  if (request.keepsOps === 'sent') op.signal = undefined
+  if (request.survivesAbort === 'sent') op.signal = undefined
   op.wasSentToReplica = target!.isReplica
   const { type, version, compatVersion, front } = encodeMessage(
     MOSDOp,

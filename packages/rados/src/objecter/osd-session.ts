@@ -40,7 +40,7 @@ export type OpState = 'throttled' | 'blocked' | 'queued' | 'sent' | 'backoff' | 
 /** The fields of an op that an OSD session uses. The session switches `state` between `queued`, `sent` and `backoff`. */
 export interface SessionOp {
   readonly tid: bigint
-  readonly request: { readonly isKeepalive?: boolean }
+  readonly request: { readonly bypassesQueues?: boolean }
   state: OpState
 }
 
@@ -178,7 +178,7 @@ export class OsdSession<Op extends SessionOp> {
       this.#connection = connection
       this.#lastError = undefined
       this.#flush()
-      for (const op of this.#queue) if (op.request.isKeepalive === true) this.#send(op)
+      for (const op of this.#queue) if (op.request.bypassesQueues === true) this.#send(op)
       this.#resume()
       let osdMapBytes = 0
       for await (const message of connection) {
@@ -214,8 +214,8 @@ export class OsdSession<Op extends SessionOp> {
   #enqueue(op: Op): void {
     op.state = this.#isBackedOff(op) ? 'backoff' : 'queued'
     if (op.state === 'backoff') return
-    const { isKeepalive = false } = op.request
-    const maySend = isKeepalive ? this.isConnected : this.#queue.size === 0 && this.#isWritable
+    const { bypassesQueues = false } = op.request
+    const maySend = bypassesQueues ? this.isConnected : this.#queue.size === 0 && this.#isWritable
     if (maySend) this.#send(op)
     else this.#sendLater(op)
   }
@@ -292,7 +292,7 @@ export class OsdSession<Op extends SessionOp> {
     const { tid, data } = message
     const op = this.#ops.get(tid)
     // Watches reconnect on every connection, so their replies do not show that it gets any work done.
-    if (this.#dials > 1 && op?.request.isKeepalive !== true) this.#dials = 1
+    if (this.#dials > 1 && op?.request.bypassesQueues !== true) this.#dials = 1
     this.#host.onReply(tid, decodeFront(MOSDOpReply, message), data)
   }
 

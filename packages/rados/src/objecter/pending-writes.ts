@@ -30,7 +30,7 @@ export class PendingWrites {
 
   /** Returns the request, changed to an ordered read from the primary if a write to its object is in flight. */
   orderAfterWrites(request: Request): Request {
-    if (request.writes || request.isKeepalive === true || this.count(request.oid) === 0) return request
+    if (request.writes || request.bypassesQueues === true || this.count(request.oid) === 0) return request
     // Writes do not change snapshots.
     const order = request.snapid === undefined ? ORDERED : 0
     return { ...request, chooseReplica: undefined, flags: (request.flags ?? 0) | order }

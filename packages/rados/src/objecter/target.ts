@@ -29,7 +29,7 @@ export interface TargetSpec {
    * Whether the op maintains a watch or a lock, like a linger ping or a lock renewal. Such ops bypass the throttle,
    * blocked ops and the client's full-pool check.
    */
-  readonly isKeepalive?: boolean
+  readonly bypassesQueues?: boolean
   /** Op flags: bits of OsdFlag (CEPH_OSD_FLAG_*). */
   readonly flags?: number
 }
@@ -58,7 +58,7 @@ export interface Target {
  * @throws MapError `ERR_CEPH_MAP_CRUSH`; CodecError
  */
 export function calcTarget(map: OsdMap, spec: TargetSpec): Target | TimeoutCause | undefined {
-  const { oid, isKeepalive = false } = spec
+  const { oid, bypassesQueues = false } = spec
   const locator = tierOf(map, spec)
   const pool = map.pools.get(locator.pool)
   const found = placementOf(map, locator, oid)
@@ -69,14 +69,14 @@ export function calcTarget(map: OsdMap, spec: TargetSpec): Target | TimeoutCause
   const timeoutCause = (reason: TimeoutCause['reason'], hint: string): TimeoutCause => {
     return { reason, pg: formatPgId(pg), osds: acting.filter(osd => osd !== CRUSH_ITEM_NONE), hint }
   }
-  const pause = spec.writes && !isKeepalive ? OsdMapFlag.PAUSEWR : OsdMapFlag.PAUSERD
+  const pause = spec.writes && !bypassesQueues ? OsdMapFlag.PAUSEWR : OsdMapFlag.PAUSERD
   if ((map.flags & pause) !== 0) {
     return timeoutCause('paused', `${spec.writes ? 'writes' : 'reads'} are paused: run ceph osd unpause`)
   }
   // A cache tier does not lift the quota of its base pool.
   const fullPool = [spec.locator.pool, locator.pool].find(id => spec.writes && isFull(map, id))
   const triesAnyway = ((spec.flags ?? 0) & (OsdFlag.FullTry | OsdFlag.FullForce)) !== 0
-  if (fullPool !== undefined && !spec.freesSpace && !isKeepalive && !triesAnyway) {
+  if (fullPool !== undefined && !spec.freesSpace && !bypassesQueues && !triesAnyway) {
     return timeoutCause('pool-full', `pool ${map.poolNames.get(fullPool) ?? fullPool} is full`)
   }
   if (actingPrimary < 0) return timeoutCause('no-primary', noPrimary(map, pg, osds))

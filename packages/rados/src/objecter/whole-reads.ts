@@ -24,8 +24,8 @@ const probeFrom = (offset: number): readonly Step<Uint8Array>[] => [read({ offse
 const PROBE_FROM_START = probeFrom(0)
 
 /** Returns the steps to send first if a request is nothing but a read without a length. */
-export function probeFor({ steps, writes, isKeepalive = false }: Request): readonly Step<unknown>[] | undefined {
-  if (steps.length !== 1 || writes || isKeepalive) return undefined
+export function probeFor({ steps, writes, bypassesQueues = false }: Request): readonly Step<unknown>[] | undefined {
+  if (steps.length !== 1 || writes || bypassesQueues) return undefined
   const { readsFrom, flags } = steps[0]!
   if (readsFrom === undefined || flags !== 0) return undefined
   return readsFrom === 0 ? PROBE_FROM_START : probeFrom(readsFrom)

@@ -157,7 +157,7 @@ describe('calcTarget()', () => {
   it('calcTarget() blocks writes to a full pool, but not removals, reads or keepalives', () => {
     const full = withPool(PoolFlag.FULL_QUOTA)
     expect(calcTarget(full, spec())).to.include({ reason: 'pool-full', hint: 'pool data is full' })
-    for (const more of [{ freesSpace: true }, { writes: false }, { isKeepalive: true }]) {
+    for (const more of [{ freesSpace: true }, { writes: false }, { bypassesQueues: true }]) {
       expect(calcTarget(full, spec(more))).to.include({ osd: 1 })
     }
   })
@@ -172,7 +172,7 @@ describe('calcTarget()', () => {
   it('calcTarget() blocks writes under pausewr, but not reads or keepalives', () => {
     const paused = { ...map, flags: OsdMapFlag.PAUSEWR }
     expect(calcTarget(paused, spec())).to.include({ reason: 'paused' })
-    for (const more of [{ writes: false }, { isKeepalive: true }]) {
+    for (const more of [{ writes: false }, { bypassesQueues: true }]) {
       expect(calcTarget(paused, spec(more))).to.include({ osd: 1 })
     }
   })

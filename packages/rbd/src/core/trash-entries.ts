@@ -59,7 +59,7 @@ const isSameMove = (a: TrashEntry, b: TrashEntry): boolean =>
   utimeToMillis(a.deleted) === utimeToMillis(b.deleted) &&
   utimeToMillis(a.until) === utimeToMillis(b.until)
 
-export const setState = (
+export const changeEntryState = (
   { pool, id }: Pick<NamedImage, 'pool' | 'id'>,
   states: { readonly expected: number; readonly state: number },
   options: OpOptions
@@ -162,7 +162,7 @@ export async function finishMove(image: NamedImage, options: OpOptions): Promise
     }
   }
   try {
-    await setState(image, { expected: TrashState.Moving, state: TrashState.Normal }, options)
+    await changeEntryState(image, { expected: TrashState.Moving, state: TrashState.Normal }, options)
   } catch (error) {
     if (!isErrno(error, 'ENOENT', 'ESTALE')) throw error
     if (hasUnlisted) await undoUnlisting(image, options)
@@ -197,7 +197,7 @@ export async function restoreEntry(image: NamedImage, { state }: TrashEntry, opt
     throw imageError('EBUSY', pool, TRASH_OID, `A restore as ${listed} was interrupted: run it again with that name`)
   }
   if (await hasFormat1(pool, name, options)) throw existsError(pool, name)
-  await setState(image, { expected: TrashState.Normal, state: TrashState.Restoring }, options)
+  await changeEntryState(image, { expected: TrashState.Normal, state: TrashState.Restoring }, options)
   try {
     await createIdObject(image, options)
     await ignoreErrno('EEXIST', lifecycle.call(pool, DIRECTORY_OID, cls.addImage({ name, id }), options))
@@ -205,7 +205,7 @@ export async function restoreEntry(image: NamedImage, { state }: TrashEntry, opt
   } catch (error) {
     if (!isErrno(error, 'EEXIST')) throw error
     await removeIdObject(image, options)
-    await setState(image, { expected: TrashState.Restoring, state: TrashState.Normal }, options)
+    await changeEntryState(image, { expected: TrashState.Restoring, state: TrashState.Normal }, options)
     throw error
   }
   // Another client can already move the image to the trash again. Its entry would be the only record of the image.

@@ -264,7 +264,7 @@ export class ImageReader {
     // A watched header already shows a removal (exports never set `isCurrent`). The exception is a snapshot with a missing
     // object: OSDs report its objects as missing before watchers are notified.
     const exists = this.#isCurrent?.() === true && (id === cls.HEAD || !this.#sawMissingObject)
-    if (exists && !(await this.#hasMissedBelowSkip())) return
+    if (exists && !(await this.#mayHaveReadRemovedAncestor())) return
     // HEAD needs the check only if an object was missing. A snapshot always does: OSDs serve some reads after its removal.
     if (this.#sawMissingObject || id !== cls.HEAD) await verifyExists(this.#image, id, this.#options)
     if (this.#parent !== undefined) await (await this.#parent).#verifyExists()
@@ -274,7 +274,7 @@ export class ImageReader {
    * Returns whether an object map has sent the read to an ancestor that lacks the object. The map may be older than a flatten,
    * after which that ancestor can be removed.
    */
-  async #hasMissedBelowSkip(): Promise<boolean> {
+  async #mayHaveReadRemovedAncestor(): Promise<boolean> {
     let hasSkipped = this.#hasSkippedObject
     for (let level = await this.#parent; level !== undefined; level = await level.#parent) {
       if (hasSkipped && level.#sawMissingObject) return true

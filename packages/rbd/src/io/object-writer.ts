@@ -45,7 +45,7 @@ export interface WriteContext {
 export function dataPoolFor(image: ImageCtx, beforeSend: SendGuard): Pool {
   const { snapSeq: seq, snapshots } = image.header
   const snapContext = { seq, snaps: snapshots.map(({ id }) => id).reverse() }
-  return withView(image.data, { snapContext, beforeSend, keepsOps: 'sent' })
+  return withView(image.data, { snapContext, beforeSend, survivesAbort: 'sent' })
 }
 
 /**
@@ -333,7 +333,7 @@ export class ObjectWriter {
 
   /** Returns an op that is executed even if the caller gives up before it is sent. */
   #keptOp(object: number): WriteOp {
-    return withView(this.#data, { keepsOps: 'all' }).writeOp(this.#oid(object))
+    return withView(this.#data, { survivesAbort: 'all' }).writeOp(this.#oid(object))
   }
 
   /** Creates an object from the parent's data and modifies it: in one op, unless snapshots have to share that data. */

@@ -147,7 +147,7 @@ export class ExclusiveLock implements LocalOwner {
     options.signal?.throwIfAborted()
     const mtimeIntervalMs = new Settings(image.rados, image.pool.name).number('rbd_mtime_update_interval') * 1000
     // The signal must not close the watch, because other clients blocklist a lock owner that is not a watcher.
-    const watch = evenIfFull(image.pool).watch(headerOid(image.header.id), { timeout: options.timeout })
+    const watch = fullTry(image.pool).watch(headerOid(image.header.id), { timeout: options.timeout })
     const lock = new ExclusiveLock(image, watch, settings, mtimeIntervalMs)
     try {
       await raceSignal(watch.ready(), options.signal)
@@ -162,7 +162,7 @@ export class ExclusiveLock implements LocalOwner {
   private constructor(image: ImageCtx, watch: Watch, { isLongLived, execute }: LockSettings, mtimeIntervalMs: number) {
     this.#mtimeIntervalMs = mtimeIntervalMs
     this.#id = image.header.id
-    this.#control = evenIfFull(image.pool).with({ background: true })
+    this.#control = fullTry(image.pool).with({ background: true })
     this.#isLongLived = isLongLived
     const locked = { rados: image.rados, pool: this.#control, id: this.#id }
     this.locks = new OwnedLocks(locked, watch.cookie, { isLongLived })
@@ -318,7 +318,7 @@ export class ExclusiveLock implements LocalOwner {
     // Writes from a timed-out operation may still be in flight, and would not be ordered with those of a new context.
     await waitFor(Promise.allSettled(this.#inFlight), image, options)
     // A mark needs no space. If it waited for some, so would the removal of a snapshot, which updates the same map.
-    const guarded = evenIfFull(image.pool).with({ background: true, beforeSend })
+    const guarded = fullTry(image.pool).with({ background: true, beforeSend })
     const map = await HeadMap.load(image, options, {
       headerOp: () => this.locks.headerOp(guarded),
       mapOp: () => this.locks.objectMapOp(guarded),
@@ -356,7 +356,7 @@ export class ExclusiveLock implements LocalOwner {
   async #updateMtime(rados: Rados): Promise<void> {
     if (this.#mtimeIntervalMs === 0 || systemClock.now() - this.#mtimeUpdatedAt < this.#mtimeIntervalMs) return
     this.#mtimeUpdatedAt = systemClock.now()
-    const op = this.locks.headerOp(evenIfFull(bindPool(rados, this.lease.image.pool)))
+    const op = this.locks.headerOp(fullTry(bindPool(rados, this.lease.image.pool)))
     await cls
       .addUpdates(op, setModifyTimestamp)
       .run()
@@ -405,7 +405,7 @@ export class ExclusiveLock implements LocalOwner {
     await this.lease.refresh(options)
     if (!this.locks.isHeld) return
     const { pool, header } = this.lease.image
-    if (header.features.has('object-map')) await this.locks.lockMap(evenIfFull(bindPool(rados, pool)), options)
+    if (header.features.has('object-map')) await this.locks.lockMap(fullTry(bindPool(rados, pool)), options)
     else await this.locks.unlockMap(options)
   }
 
@@ -443,7 +443,7 @@ export class ExclusiveLock implements LocalOwner {
     { requestsLock = true } = {}
   ): Promise<Locker | undefined> {
     const options = { signal, timeout }
-    const image = { rados, pool: evenIfFull(bindPool(rados, this.lease.image.pool)), id: this.#id }
+    const image = { rados, pool: fullTry(bindPool(rados, this.lease.image.pool)), id: this.#id }
     const limit = timeoutOf(rados, options)
     await drainEndedOwners(this, options)
     let stopProbing: (() => void) | undefined
@@ -694,7 +694,7 @@ interface LockHolder {
 }
 
 /** Returns a pool for watches and locks. They need no space, and the removals that free space need them. */
-const evenIfFull = (pool: Pool): Pool => pool.with({ full: 'try' })
+const fullTry = (pool: Pool): Pool => pool.with({ full: 'try' })
 
 /** Waits for a notification with the given opcode, for at most `timeout` milliseconds. */
 async function untilOp(events: Subscription, op: number, timeout: number, signal?: AbortSignal): Promise<void> {

@@ -85,17 +85,17 @@ export async function serveNbd(image: Image, options: ServeNbdOptions = {}): Pro
 function wrongValue(image: Image, options: ServeNbdOptions): WrongOption | undefined {
   const { path, host, port, writable, name, maxConnections } = options
   const invalid = (option: string, message: string): WrongOption => ({ option, message, code: 'ERR_INVALID_ARG_VALUE' })
-  const outOfRange = (option: string, message: string): WrongOption => ({ option, message, code: 'ERR_OUT_OF_RANGE' })
+  const wrongRange = (option: string, message: string): WrongOption => ({ option, message, code: 'ERR_OUT_OF_RANGE' })
   if (path !== undefined) {
     if (host !== undefined || port !== undefined) return invalid('path', 'cannot be combined with host or port')
     // A socket in Linux's abstract namespace has no permissions.
     if (path === '' || path.includes('\0')) return invalid('path', 'expected the path of a file')
-    if (Buffer.byteLength(path) > MAX_PATH_BYTES) return outOfRange('path', `expected at most ${MAX_PATH_BYTES} bytes`)
+    if (Buffer.byteLength(path) > MAX_PATH_BYTES) return wrongRange('path', `expected at most ${MAX_PATH_BYTES} bytes`)
   }
   // Node would listen on all interfaces.
   if (host === '') return invalid('host', "expected an address, such as '127.0.0.1', or '::' for all interfaces")
-  if (port !== undefined && port > 0xffff) return outOfRange('port', 'expected at most 65535')
-  if (maxConnections === 0) return outOfRange('maxConnections', 'expected at least 1')
+  if (port !== undefined && port > 0xffff) return wrongRange('port', 'expected at most 65535')
+  if (maxConnections === 0) return wrongRange('maxConnections', 'expected at least 1')
   if (name !== undefined && !isProtocolString(name))
     return invalid('name', 'expected at most 4096 bytes of UTF-8, without NUL')
   if (writable === true && !image.writable) return invalid('writable', 'open the image with { writable: true }')

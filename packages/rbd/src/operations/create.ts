@@ -163,15 +163,15 @@ export async function createImage(
   const prefix = data === undefined ? `rbd_data.${id}` : `rbd_data.${pool.id}.${id}`
   const run = (oid: string, ...updates: readonly cls.Update[]): Promise<unknown> =>
     cls.addUpdates(pool.writeOp(oid), ...updates).run(options)
-  const freeing = pool.with({ full: 'try' })
+  const fullTryPool = pool.with({ full: 'try' })
   const undo: Undo = []
   try {
-    undo.push(op => cls.addUpdates(freeing.writeOp(DIRECTORY_OID), cls.removeImage({ name, id })).run(op))
+    undo.push(op => cls.addUpdates(fullTryPool.writeOp(DIRECTORY_OID), cls.removeImage({ name, id })).run(op))
     const checks = namespace === '' ? [] : [cls.assertDirectory(DirectoryState.Ready)]
     await run(DIRECTORY_OID, ...checks, cls.addImage({ name, id })).catch((error: unknown) => {
       throw isMissing(error) ? imageError('ENOENT', pool, name, `No such namespace: ${namespace}`) : error
     })
-    undo.push(op => removeIdObject({ ...image, pool: freeing }, op))
+    undo.push(op => removeIdObject({ ...image, pool: fullTryPool }, op))
     await createIdObject(image, options)
     undo.push(op => pool.remove(header, op))
     const order = Math.log2(objectSize)

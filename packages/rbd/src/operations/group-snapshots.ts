@@ -21,7 +21,7 @@ import { withExclusiveLock } from '../lock/maintenance.js'
 import { whileQuiesced } from '../lock/quiesce.js'
 import { takeSnapshot } from './create-snapshot.js'
 import { groupOid, listEntries, updateGroup } from './group-members.js'
-import { findInterrupted, freeing, removeSnapshot } from './remove.js'
+import { findInterrupted, withFullTry, removeSnapshot } from './remove.js'
 import { rollback } from './rollback.js'
 import type { OpOptions } from '@cephwire/rados'
 import type { MemberSpec, SnapshotRecord } from '../cls/admin.js'
@@ -161,7 +161,7 @@ export async function createGroupSnapshot(
  */
 export async function removeGroupSnapshot(group: Group, record: SnapshotRecord, options: OpOptions): Promise<void> {
   await removeImageSnapshots(group, record, options)
-  await updateGroup(freeing(group), admin.removeRecord(record.id), options)
+  await updateGroup(withFullTry(group), admin.removeRecord(record.id), options)
   // The creator may still have been running. From now on it fails, and removes any later snapshots itself.
   if (record.state === admin.RecordState.Incomplete) await removeImageSnapshots(group, record, options)
 }

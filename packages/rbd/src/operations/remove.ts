@@ -41,7 +41,7 @@ export const CLONE_CHILD = 2n
  * Returns a copy of an image context whose ops are allowed even if the pool is full. Used for removals, which free
  * space.
  */
-export const freeing = <T extends { readonly pool: Pool }>(image: T): T => ({
+export const withFullTry = <T extends { readonly pool: Pool }>(image: T): T => ({
   ...image,
   pool: image.pool.with({ full: 'try' })
 })
@@ -89,7 +89,7 @@ export async function removeFoundSnapshot(
   { id, name, namespace }: SnapshotState,
   options: OpOptions
 ): Promise<void> {
-  const image = freeing(given)
+  const image = withFullTry(given)
   if (namespace.kind >= cls.SnapshotKind.Mirror) {
     // It has state objects, which only librbd knows.
     throw imageError(
@@ -252,7 +252,7 @@ export async function releaseParent(
   const pool =
     format === 2 ? await ignoreMissingPool(rados.openPool(parent.pool, { ...options, cached: true })) : undefined
   if (pool === undefined) return
-  const found = freeing({ rados, pool: pool.with({ namespace }), id, name: id })
+  const found = withFullTry({ rados, pool: pool.with({ namespace }), id, name: id })
   await ignoreMissingPool(removeIfUnused(found, snapshot, options)).catch((error: unknown) => {
     // The parent may be in use, and a clone's user often has read-only caps on it. The parent's owner can clean up
     // later.
@@ -282,7 +282,7 @@ async function removeIfUnused(parent: NamedImage, snapshotId: bigint, options: O
 */
 
 const open = async ({ rados, pool, id, name }: NamedImage, options: OpOptions): Promise<ImageCtx> =>
-  freeing(await openImageCtx(rados, { pool: pool.id, namespace: pool.namespace, id, name }, options))
+  withFullTry(await openImageCtx(rados, { pool: pool.id, namespace: pool.namespace, id, name }, options))
 
 /**
  * Runs an image removal or a move to the trash while holding the image's exclusive lock.
@@ -352,7 +352,7 @@ const hasClonesError = ({ pool, id }: NamedImage): Error =>
  * @throws RadosError with ENOENT, ENOTEMPTY, EBUSY or EMLINK
  */
 export async function removeImage(rados: Rados, directory: Pool, name: string, bulk: BulkOptions): Promise<void> {
-  const { pool } = freeing({ pool: directory })
+  const { pool } = withFullTry({ pool: directory })
   const options = { signal: bulk.signal, timeout: bulk.timeout }
   const id = await listedId(pool, name, options)
   if (id !== undefined) {
@@ -410,7 +410,7 @@ export function removeImageById(
   bulk: BulkOptions,
   { keepsParent = false, objects }: RemovalSettings = {}
 ): Promise<void> {
-  const image = freeing(given)
+  const image = withFullTry(given)
   const options = { timeout: bulk.timeout }
   return withRemovalLock(image, bulk, async operation => {
     if (operation !== undefined && !(await prepareRemoval(operation))) {
@@ -439,7 +439,7 @@ export function removeImageById(
  */
 export async function removeTrashed(given: NamedImage, entry: TrashEntry, bulk: BulkOptions): Promise<void> {
   const { state } = entry
-  const image = freeing(given)
+  const image = withFullTry(given)
   if (state === TrashState.Moving) {
     throw imageError('EUCLEAN', image.pool, trash.TRASH_OID, 'The image has not been moved to the trash completely')
   }
@@ -468,7 +468,7 @@ async function deleteImage(
   const { pool, id } = named
   const options = { timeout: bulk.timeout }
   bulk.signal?.throwIfAborted()
-  await trash.setState(named, { expected: TrashState.Normal, state: TrashState.Removing }, options)
+  await trash.changeEntryState(named, { expected: TrashState.Normal, state: TrashState.Removing }, options)
   if (operation !== undefined) {
     const { image } = operation
     if (image.hasDataPool) await ignoreMissingPool(deleteData(operation, bulk, objects))

@@ -13,7 +13,7 @@ import { findUserSnapshot, lookUpSnapshot, openImageCtx, refreshImageCtx } from 
 import { CHILDREN_OID, childrenOf, format1Children, isStaleChild, poolOf } from '../core/linked-images.js'
 import { withLock, withoutLock } from '../lock/maintenance.js'
 import { assertFlattenable, flatten } from './flatten.js'
-import { freeing, removeFoundSnapshot, removeSnapshot } from './remove.js'
+import { withFullTry, removeFoundSnapshot, removeSnapshot } from './remove.js'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
 import type { SnapshotState } from '../core/header.js'
@@ -27,7 +27,7 @@ import type { OpenImage } from '../lock/maintenance.js'
  * @throws RadosError with EINVAL if the snapshot is not protected; with EBUSY if it has format 1 clones
  */
 export function unprotectSnapshot(given: OpenImage, snapshot: SnapshotRef, options: OpOptions): Promise<void> {
-  const image = freeing(given)
+  const image = withFullTry(given)
   const { rados, pool } = image
   return withoutLock(image, options, async operation => {
     const oid = headerOid(operation.header.id)
