@@ -32,7 +32,7 @@ export async function changeOwner(
   group: string | undefined
 ): Promise<void> {
   try {
-    // There, chown() succeeds and does nothing.
+    // On Windows, chown() succeeds and does nothing.
     if (process.platform === 'win32') throw new FileError('--setuser and --setgroup do not work on Windows')
     const uid = user === undefined ? undefined : await parseOwner('user', user)
     const gid = group === undefined ? undefined : await parseOwner('group', group)

@@ -52,7 +52,8 @@ export function resolveProxy(flag: string | undefined, env: Environment, warn: (
   if (flag === undefined && !isSocksUrl(text)) return ignoredProxy(source, isExempt, warn)
   const server = parseSocksUrl(text)
   if (server === undefined) {
-    // The value is not quoted: it may contain a password. USER:PASSWORD@ in the pattern would be redacted like a real one.
+    // The message does not quote the value, which may contain a password. Nor does it show the optional USER:PASSWORD@,
+    // which the redaction of stderr would turn into ***@.
     const expected = 'expected socks5://HOST[:PORT]'
     if (flag !== undefined) throw new UsageError(`argument --proxy: ${expected} or none`)
     throw new ProxyError(`Invalid ${source}: ${expected}. Pass --proxy none to connect directly`)

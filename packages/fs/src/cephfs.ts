@@ -362,7 +362,7 @@ export class CephFs extends FsPromises implements AsyncDisposable {
 
   /**
    * Closes the client gracefully: refuses new calls, waits for those in flight, flushes the open files, closes the
-   * sessions, and closes the MonClient unless it was passed to `connect()`. Idempotent. Implements `ceph_unmount()`.
+   * sessions, and closes `fs.mon` unless `reuseMon` is set. Idempotent. Implements `ceph_unmount()`.
    *
    * @param options `signal` and `timeout` (default: none) destroy the client
    * @throws the signal's reason; CephFsTimeoutError if an open file could not be flushed; CephFsError with EACCES if the

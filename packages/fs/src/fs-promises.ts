@@ -69,7 +69,7 @@ export function bindMethods(target: object, prototype: object): void {
  * signal's reason.
  */
 export class FsPromises {
-  /** Flags and mode bits, with the values of Linux. */
+  /** Flags and mode bits, with the values of `node:fs` on this host. */
   readonly constants = constants
   readonly #client: Client
   readonly #ignoresUnknownOptions: boolean

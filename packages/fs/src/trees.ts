@@ -220,7 +220,8 @@ export class Copy {
     const source = await this.#stat(from)
     if (isDirectory(source.inode)) {
       await this.#checkOutside(source, to)
-      // The copy is refused, by the checks in the order of Node, and so no parent is created.
+      // Without `recursive`, #copy() throws for a directory, and picks the same error as Node. Call it before any
+      // parent of the destination is created.
       if (this.#options.recursive !== true) return this.#copy(source, from, to, [])
     }
     const parent = posix.dirname(to)
@@ -348,8 +349,8 @@ export class Copy {
         joinPath(posix.resolve('/', posix.dirname(path), target), '')
       const next = resolve(from, verbatim)
       const old = resolve(to, targetOf(call, existing))
-      // The target with a slash at its end resolves only to a directory.
       const isNested = next !== old && (old.startsWith(next) || next.startsWith(old))
+      // `next` ends with a slash, so it resolves only if it is a directory.
       if (
         isNested &&
         (await ignoreCodes(this.#client.resolver.resolve(call, next), 'ENOENT', 'ENOTDIR')) !== undefined

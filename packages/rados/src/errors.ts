@@ -102,7 +102,10 @@ export type TimeoutReason =
   | 'paused'
   /** The OSD has sent a backoff, for example while it recovers the object. */
   | 'backoff'
-  /** There is no connection to the OSD: it cannot be reached, or the handshake fails. */
+  /**
+   * The op is not on a connection: the OSD cannot be reached, the handshake fails, no osdmap has arrived, or the
+   * client's throttle is full. The hint says which.
+   */
   | 'unreachable'
   /** The op was sent, and the OSD has not replied. */
   | 'slow'

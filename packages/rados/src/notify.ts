@@ -43,7 +43,8 @@ export function notifyObject(
 ): Promise<NotifyResult> {
   const bytes = copyBytes(toBytes(payload, 'The payload'))
   const { replyTimeout = settingsOf(io.client.mon).replyTimeout } = options ?? {}
-  // An op that waits out a stall has no fixed deadline. The OSD limits the wait for the replies.
+  // With `onStall`, the timeout stays unset, since an explicit one would keep the op from waiting out a stall. The
+  // notify still ends: the OSD stops waiting for the watchers after `replyTimeout`.
   const timeout = options?.timeout ?? (io.client.stallListenerFor(undefined) ? undefined : io.client.timeout)
   const limits = { ...options, replyTimeout, timeout }
   return io.trace('notify', oid, bytes.length, () => io.keepOpen(io => notify(lingerHost(io, oid), bytes, limits)))

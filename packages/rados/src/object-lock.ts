@@ -225,7 +225,8 @@ export class ObjectLock implements AsyncDisposable {
   }
 
   async #renew(): Promise<void> {
-    // During the release, this could renew a later lock.
+    // This lock is being released, and the client has asked for another with the same cookie. The OSD cannot tell the
+    // two apart, so a renewal could change the duration of the new one.
     if (this.signal.aborted && this.#withSameCookie().length > 0) return
     const since = systemClock.now()
     this.#scheduleRenewal(since)
@@ -258,7 +259,7 @@ export class ObjectLock implements AsyncDisposable {
    */
   release(options?: OpOptions): Promise<void> {
     return joinRequest('lock.release', options, timeout => {
-      // The unlock may wait behind other calls for longer than the lock lasts.
+      // Renewals go on until the unlock has completed: it may wait behind other calls for longer than the lock lasts.
       this.#released ??= this.#unlock(timeout).finally(() => this.#stopRenewals())
       const released = this.#released
       this.#end(new Error('The lock was released'))

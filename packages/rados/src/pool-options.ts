@@ -123,14 +123,15 @@ export interface PoolView {
    */
   readonly beforeSend?: SendGuard | undefined
   /**
-   * Signal that fails the writes that wait for space in a full pool, with PoolFullError. Other ops go on. Unlike after an abort,
-   * no such write lands after an op of any client that has the current osdmap. Default: none.
+   * Signal that fails the writes that wait for space in a full pool, with PoolFullError. Other ops go on. An aborted
+   * write may still be executed at any time, but a write that fails in this way cannot overwrite what a client with the
+   * current osdmap writes next. Default: none.
    * @internal
    */
   readonly cancelIfFull?: AbortSignal | undefined
   /**
-   * Ops that their signal does not abort, so that the caller learns when they have ended. At the abort they copy their data,
-   * whose buffer is then free. Default: none.
+   * Which ops keep running when their signal is aborted: those that have been sent, or all. Their promises then still
+   * report the outcome. They copy their data at the abort, so its buffer can be reused. Default: none.
    * @internal
    */
   readonly survivesAbort?: 'sent' | 'all' | undefined

@@ -65,8 +65,9 @@ export interface OpenCall<Handle> {
 }
 
 /**
- * Internal client behind a Rados and its pools. Each multi-op call gets its own instance, which attributes ops to that
- * call.
+ * The internals that a Rados shares with its pools. Each multi-op call gets its own instance, which attributes ops to
+ * that call. In this package, "the client" means a Rados as a whole: Lifecycle is the part that closes it, and OpOwner
+ * is its identity in the objecter.
  */
 export class RadosClient {
   readonly mon: MonClient

@@ -204,8 +204,8 @@ export class Rados implements AsyncDisposable {
   }
 
   /**
-   * Milliseconds since `onStall` has last chosen to wait; Infinity if it never has. A caller with a timer of its own
-   * restarts that timer if this is less than its timeout.
+   * Milliseconds since `onStall` has last chosen to wait; Infinity if it never has. Packages with timeouts of their own
+   * use it to tell whether a wait has overlapped a stall, and then wait again instead of failing.
    * @internal
    */
   get sinceStall(): number {

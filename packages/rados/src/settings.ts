@@ -28,7 +28,10 @@ const MAX_PRIORITY = 255
 const MAX_INFLIGHT_OPS = 1024
 const MAX_INFLIGHT_BYTES = 100 * 1024 * 1024
 
-/** Settings by options, since every op reads them. Each change of the configuration database replaces the options. */
+/**
+ * Parsed settings, cached because every op reads them. A change of the configuration database creates a new
+ * CephOptions, so an entry is never out of date.
+ */
 const cache = new WeakMap<CephOptions, RadosSettings>()
 
 /**
@@ -47,7 +50,8 @@ export function settingsOf({ config }: Pick<MonClient, 'config'>): RadosSettings
 
 function readSettings({ options, commandTimeout, sources }: MonClient['config']): RadosSettings {
   const timeout = options.duration('rados_osd_op_timeout') ?? DEFAULT_TIMEOUT_MS
-  // A caller who lets ops wait for a stalled cluster wants the same of the osdmap. A short op timeout is for OSDs only.
+  // A long or unlimited op timeout also extends the wait for the monitors, since ops need the osdmap. A short one does
+  // not shorten that wait.
   const defaultMonTimeout = timeout === 0 ? 0 : Math.max(timeout, commandTimeout)
   const replySeconds = options.integer('client_notify_timeout', 0, 0xffff_ffff) ?? DEFAULT_REPLY_TIMEOUT_SECONDS
   return {

@@ -19,8 +19,8 @@ export interface WriteStreamOptions extends OpOptions {
   /** Size of one request in bytes. Default: 4 MiB; a read stream begins with 256 KiB, and grows while its reader keeps up. */
   readonly chunkBytes?: number | undefined
   /**
-   * Number of bytes that the stream buffers before it applies backpressure, and the size of the chunks of a read stream.
-   * Default: `chunkBytes` for a write stream; for a read stream Node's default, and one chunk for each request.
+   * Number of bytes that the stream buffers before it applies backpressure. Default: `chunkBytes` for a write stream. A
+   * read stream also cuts its chunks to this size; by default it yields the data of each request as one chunk.
    */
   readonly highWaterMark?: number | undefined
 }
@@ -93,10 +93,7 @@ export function rangeOf({ start = 0, end = Infinity, chunkBytes = DEFAULT_CHUNK_
 export const bufferLimit = (highWaterMark: number | undefined): { readonly highWaterMark?: number } =>
   highWaterMark === undefined ? {} : { highWaterMark }
 
-/**
- * Returns a function that reads ranges of one version of an object. Telling an append or a new xattr from a replacement would take
- * a checksum of all data that is read.
- */
+/** Returns a function that reads ranges of an object, and fails with ESTALE once the object's version has changed. */
 function versionReader(io: IoContext, oid: string, op: ReadOpOptions): ReadAheadInit['read'] {
   let firstVersion: bigint | undefined
   const staleError = (what: string): RadosError => new RadosError(Errno.ESTALE, io.refOf(oid), what)

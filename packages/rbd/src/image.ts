@@ -468,8 +468,7 @@ export class Image implements AsyncDisposable {
    * first write acquires the exclusive lock. Implements `rbd_write()`.
    *
    * @param data must not be modified until the call has settled
-   * @param options `signal` and `timeout` only cancel the wait; a write that has already been sent
-   *   still executes
+   * @param options `signal` and `timeout` drop the parts of the write that have not begun; the others are still executed
    * @throws RadosError with EROFS if the image was not opened for writing or the lock owner refuses to release the
    *   lock; with EBUSY if the owner does not release it within `timeout`; with EINVAL if the range extends past the end of
    *   the image
@@ -836,8 +835,7 @@ export class Image implements AsyncDisposable {
 
   /**
    * Verifies the object map of the image or snapshot against the data objects, and flags it as invalid if they
-   * disagree. Sends one op per object. Counterpart of `rbd object-map
-   * check`.
+   * disagree. Sends one op per object. Counterpart of `rbd object-map check`.
    *
    * @returns whether the map is valid
    * @throws RadosError with EINVAL if the `object-map` feature is not enabled
@@ -973,7 +971,8 @@ export class Image implements AsyncDisposable {
 
   /**
    * Iterates over the allocated extents in ascending order, including those inherited from a clone's parents. All other
-   * bytes read as zeros. If object maps are available, only existing objects are queried.
+   * bytes read as zeros. By default, every object of HEAD is queried; of a snapshot with an object map, only those that
+   * exist.
    */
   listExtents(options: ListExtentsOptions = {}): AsyncGenerator<Extent, void, undefined> {
     options = readOptions(options, listExtentsKinds, 'image.listExtents')
@@ -1264,7 +1263,8 @@ export class Image implements AsyncDisposable {
       const image = mayBeStale
         ? await this.#current(given, { signal, timeout }, { ...QUICK, skipsParents: true })
         : given
-      // The refresh has just found the snapshot. The header of HEAD would not show a removal that is running.
+      // The reader need not check that a snapshot still exists if the refresh above has just found it. HEAD always
+      // needs the check: the removal of an image deletes its data objects first, while the header is still there.
       const isCurrent = (): boolean => mayBeStale && image.view.id !== cls.HEAD && !isTrashed(image)
       return readThroughParents(image, { signal, timeout }, current =>
         new ImageReader(current, { signal, timeout }, isCurrent).read(offset, into)

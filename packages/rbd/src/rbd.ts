@@ -75,7 +75,8 @@ export class Rbd {
    */
   constructor(rados: Rados) {
     checkInstance(rados, 'openPool', 'a Rados, from connect() of @cephwire/rados', 'new Rbd')
-    // The errors of another copy are recognized by the names of their classes, which a minifier removes.
+    // A Rados from a second copy of its package normally works, since `instanceof` matches errors by the names of their
+    // classes. If a minifier has renamed RadosError, that fails, so the second copy is refused.
     if (RadosError.name !== 'RadosError' && !(rados instanceof Rados)) refuseOtherCopy(rados, 'openPool', 'Rados')
     this.#rados = rados
     this.trash = new Trash(rados)

@@ -38,7 +38,7 @@ export const cephfsTool = {
   needsValue: (flag: string) => `cephfs: ${flag} needs a value`,
   unknown: (flag: string) => `cephfs: unknown flag ${flag}`,
   repeated(_name: string, flag: string, previous: string, next: string) {
-    // Of two roots, the wrong one could be emptied.
+    // The last value does not simply win: with two values of --root, `rm -r` could run in the unintended one.
     if (previous === next) return next
     throw new UsageError(`cephfs: ${flag} is given twice`)
   }

@@ -6,7 +6,10 @@ import type { Io } from '../io.js'
 /** An option that SFTP clients pass to ssh, and that means nothing without a connection. */
 const SSH_OPTION = /^-(?:[2asx-]|o.+)$/
 
-/** Removes the arguments that an SFTP client appends to `sftp-server` if it takes that for ssh: `OPTION... [HOST] [-s] sftp`. */
+/**
+ * Removes ssh's arguments from an `sftp-server` command. An SFTP client that is told to run this command in place of
+ * ssh appends `OPTION... [HOST] [-s] sftp`.
+ */
 async function withoutSshArguments(argv: readonly string[]): Promise<readonly string[]> {
   const start = argv.findIndex(arg => SSH_OPTION.test(arg))
   if (start < 0 || argv.at(-1) !== 'sftp') return argv

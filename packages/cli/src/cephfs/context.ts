@@ -41,7 +41,8 @@ export class Failures {
   async report(what: string, error: unknown): Promise<void> {
     if (this.count++ === 0) this.exitCode = exitCodeOf(error)
     const { hint } = error as { readonly hint?: unknown }
-    // The errors of connect() end in Node's `, syscall 'path'`, but the user has mounted nothing.
+    // The errors of connect() end in `, mount 'PATH'`. This tool mounts nothing, and its users know that path as the
+    // root.
     const message = messageOf(error)
       .replace(/, mount '\/'$/, '')
       .replace(/, mount (?='.*'$)/, ', root ')
@@ -70,7 +71,8 @@ export async function forEachPath(
 ): Promise<void> {
   const walk = startWalk(context)
   for (const path of paths) {
-    // The task may walk a tree, which only the task of a directory may do.
+    // The entry is a dummy. It claims to be a directory because Walk lets only the task of a directory start more
+    // tasks.
     await walk.forEach(
       [{ isDirectory: true }],
       () => '',

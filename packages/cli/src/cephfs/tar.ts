@@ -51,7 +51,7 @@ export async function exportArchive(context: CephfsContext): Promise<void> {
       exists && failures.count > 0
         ? Promise.reject(new ToolError(`${file} is not replaced by an archive with errors`))
         : Promise.resolve({ size })
-    // The archive has the content of private files, and is on the disk before the command succeeds.
+    // The mode is 0600 because the archive may contain private files. `replaces` syncs it to disk before the rename.
     const content = { mode: 0o600, extents: extents(), finish, replaces: true }
     await replaceFile({ fs: side.fs, directory: side.path.dirname(file), path: file }, content, io.signal)
   }

@@ -61,8 +61,8 @@ async function tellEach(
 }
 
 /**
- * Runs a `tell` command on one daemon. An unreachable daemon yields an ETIMEDOUT result instead of an exception, so
- * that a command such as `tell osd.*` continues with the next daemon.
+ * Runs a `tell` command on one of several daemons. Every CephError except a UsageError becomes a result with ETIMEDOUT
+ * and the error's message, so that `tell osd.*` continues with the next daemon.
  */
 async function runReportingFailure(endpoint: Endpoint, request: CommandRequest, io: Io): Promise<CommandResult> {
   try {

@@ -34,8 +34,8 @@ const harmlessFlags = ['format', ...outputFlags, 'period', 'block', 'verbose', '
 const daemonArgument: Row = ['DAEMON', 'Path of the admin socket, or a name such as osd.0 to look the path up']
 
 /**
- * Definitions of cephwire's built-in commands, in the order that `cephwire --help` lists them. `rados` and `rbd` are
- * defined in separate tables.
+ * Definitions of cephwire's built-in commands, in the order that `cephwire --help` lists them. The tools (`rados`,
+ * `rbd` and `cephfs`) have their own tables.
  */
 export const commandTable = {
   top: {
@@ -226,7 +226,7 @@ export const toolSummaries: Readonly<Record<ToolName, string>> = {
   cephfs: 'List, copy and sync the files of CephFS, without a mount'
 }
 
-/** Returns the table entry of a built-in command, or undefined for `rados`, `rbd` and cluster commands. */
+/** Returns the table entry of a built-in command, or undefined for a tool or a cluster command. */
 export function builtinCommand(name = ''): BuiltinCommand | undefined {
   return Object.hasOwn(commandTable, name) ? commandTable[name as keyof typeof commandTable] : undefined
 }

@@ -14,7 +14,7 @@ import type { CommandObject } from '@cephwire/commands/internal/argparse'
   - can print secrets: config-key, auth, the config history, NFS and SMB exports, monitor ops (which contain other
     clients' commands), and user-defined subvolume metadata;
   - modify state or contact services outside the cluster: telemetry, device scrapes, upgrade image lists;
-  - open a subvolume, at which the manager adopts a plain directory or upgrades an old subvolume: `subvolume info`,
+  - open a subvolume, which can make the manager convert a plain directory or an old subvolume on disk: `subvolume info`,
     `subvolume snapshot`, `clone status`, and `snap-schedule` through its argument `subvol`;
   - have binary output: getmap, getcrushmap.
 */

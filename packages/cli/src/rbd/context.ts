@@ -66,10 +66,10 @@ const isInvalidArgument = (error: unknown): boolean =>
 function explanationOf(error: unknown): string | undefined {
   const { message } = error as Error
   if (isInvalidArgument(error)) return message.replace(/^[\w.]+\(\): /, '')
-  // Subclasses have their own hints.
+  // Subclasses of RadosError, such as RadosTimeoutError, are explained by their `hint`.
   if ((error as object).constructor !== RadosError || isErrno(error, 'ENOENT', 'EEXIST')) return undefined
   const { errno, description, leftover } = error as RadosError & { readonly leftover?: string }
-  // The leftover has a line of its own.
+  // After a failed cleanup, the message ends with `leftover`, which says what remains. That is printed separately.
   const end = leftover === undefined ? undefined : -`. ${leftover}`.length
   return description === errnoText(errno) ? undefined : message.slice(message.indexOf(description), end)
 }

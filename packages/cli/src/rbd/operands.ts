@@ -1,7 +1,7 @@
 /*
   Positional arguments of `rbd` commands     src/tools/rbd/Utils.cc
 
-  Most have flags as an alternative. If the flag is given, the next operand takes the argument.
+  Most operands can also be given as a flag, such as --path. Such an operand then consumes no positional argument.
 */
 import { UsageError } from '../errors.js'
 import { definedParts, emptyTarget, hasSeparator, invalidArgumentError, parseSpec } from './target.js'

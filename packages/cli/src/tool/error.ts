@@ -6,10 +6,7 @@ import type { CephErrorOptions } from '@cephwire/codec'
 /** `ERR_CEPH_CLI_TOOL`: a tool's command failed. The message is printed on stderr as it is. */
 export class ToolError extends CephError {
   override readonly code = 'ERR_CEPH_CLI_TOOL'
-  /**
-   * Exit code to use if the failed command is an `rbd` command, normally an errno. `rados` ignores this field and exits
-   * with 1.
-   */
+  /** Exit code for `rbd` and `cephfs`, normally an errno. `rados` always exits with 1. */
   readonly exitCode: number
 
   constructor(message: string, { exitCode = 1, ...options }: CephErrorOptions & { readonly exitCode?: number } = {}) {

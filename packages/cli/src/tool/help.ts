@@ -19,13 +19,13 @@ const TIMEOUT_NOTE =
 /** Help texts of a tool that are not specific to one subcommand. */
 export interface ToolHelp {
   readonly table: CommandTable<ToolCommand>
-  /** Text that `rados --help` or `rbd --help` prints before the list of subcommands. */
+  /** Text that the tool's `--help` prints before the list of subcommands. */
   readonly introduction: readonly Block[]
-  /** Subcommands that `rados --help` or `rbd --help` lists, grouped by heading. */
+  /** Subcommands that the tool's `--help` lists, grouped by heading. */
   readonly groups: Readonly<Record<string, Readonly<Record<string, ToolCommand>>>>
-  /** Text that `rados --help` or `rbd --help` prints after the list of subcommands. */
+  /** Text that the tool's `--help` prints after the list of subcommands. */
   readonly notes?: readonly Block[]
-  /** Sentence about exit codes that `rados --help` or `rbd --help` prints. */
+  /** Sentence about exit codes that the tool's `--help` prints. */
   readonly exitCodeNote: string
   /** Descriptions of placeholders such as `FILE`. A help page shows the placeholders that occur in its synopsis. */
   readonly placeholders: Readonly<Record<string, string>>

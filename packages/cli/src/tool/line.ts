@@ -135,8 +135,8 @@ export function notImplemented({ name }: Pick<AnyTool, 'name'>, feature: string)
 }
 
 /**
- * Returns an error message if the arguments name a valid Ceph command that `cephwire rados` or `cephwire rbd` cannot
- * run, such as an unimplemented subcommand. Otherwise returns undefined.
+ * Returns an error message if the arguments name a valid Ceph command that the tool cannot run, such as an
+ * unimplemented subcommand. Otherwise returns undefined.
  */
 export function unavailableCommand(
   tool: Pick<AnyTool, 'name' | 'unimplemented'>,

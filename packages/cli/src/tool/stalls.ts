@@ -2,7 +2,7 @@ import { printStderr } from '../io.js'
 import { eraseSpinner } from '../terminal/progress.js'
 import type { Io } from '../io.js'
 
-/** Time in milliseconds without a stall after which its reason is printed again, which a server may live to see. */
+/** Milliseconds without a stall after which the same reason is printed again, so that a server reports each outage. */
 const REPEAT_AFTER_MS = 60_000
 
 /**

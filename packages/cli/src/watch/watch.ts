@@ -12,7 +12,7 @@ import type { CommandLine } from '../client.js'
 import type { Io, Output } from '../io.js'
 import type { Change, Kind } from './kinds.js'
 
-/** Time after which a lost session is diagnosed, and the interval of further diagnoses. */
+/** Milliseconds to wait for the quorum after the session is lost, before each attempt to find out why there is none. */
 const QUORUM_TIMEOUT_MS = 5000
 
 /** Runs `cephwire watch`: prints a line for each change that the monitors report, until ^C. */

@@ -71,7 +71,7 @@ export class Caps {
   handleCaps(session: Session, message: MClientCaps, tid: bigint): void {
     const { op, ino, capId, migrateSeq, seq } = message
     this.epochBarrier = Math.max(this.epochBarrier, message.osdEpochBarrier)
-    // The acknowledgement of the flush that follows it covers a flush for a snapshot.
+    // Each flushsnap accompanies a plain flush, and the file waits only for the acknowledgement of that flush.
     if (op === CapOp.FlushsnapAck) return
     const file = this.#files.get(ino)
     if (file !== undefined && op !== CapOp.Export && op !== CapOp.FlushAck) checkFile(message)

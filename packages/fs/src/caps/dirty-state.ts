@@ -2,6 +2,7 @@
   The size and the mtime of an open file between a write and the acknowledgement of its flush
 
   Writes are counted: completed ≥ sent ≥ acknowledged. A flush covers all writes that have completed when it is sent.
+  Two marks on that count say how far a flush has to be sent now (due), and how far sync() and close() wait (awaited).
 */
 import { utimeFromMillis } from '@cephwire/codec'
 import type { Utime } from '@cephwire/codec'
@@ -18,7 +19,7 @@ export class DirtyState {
   /** Time of the latest unflushed write. */
   mtime = NO_TIME
   #completed = 0
-  /** Number of writes that sync() and close() wait for. */
+  /** Value of `#completed` that sync() and close() wait for. It is lower only after `markDirty({ isAwaited: false })`. */
   #awaited = 0
   /** Number of writes whose flush must not be deferred. */
   #due = 0
@@ -27,11 +28,15 @@ export class DirtyState {
   /** Number of writes that each flush in flight covers, by tid. */
   readonly #inFlight = new Map<bigint, number>()
 
+  /** Whether nothing is left to flush, and no acknowledgement is outstanding. */
   get isClean(): boolean {
     return this.#acknowledged === this.#completed
   }
 
-  /** Whether the MDS has the size and the mtime of all completed writes. A closing flush may still be outstanding. */
+  /**
+   * Whether the MDS has the size and the mtime of all completed writes. Unlike `isClean`, this ignores a flush that
+   * carries no write and is not awaited.
+   */
   get isStored(): boolean {
     return this.#acknowledged >= this.#awaited
   }

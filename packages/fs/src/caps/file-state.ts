@@ -36,7 +36,11 @@ export class FileState {
   isSnapContextCurrent = false
   /** Whether the snap context has changed since the file was opened or last written. */
   #hasNewSnapContext = false
-  /** Size beyond which the file counts against the quotas: the largest that was reported to the MDS, reserved or paid from credits. */
+  /**
+   * Size up to which the file needs no further quota check. It grows when a size is reported to the MDS, when
+   * `truncate()` has checked the size that is written next, and when growth is offset against space that this client
+   * has freed.
+   */
   accountedSize: number
   /** Offset up to which the file is to be written. */
   wantedMaxSize = 0
@@ -104,11 +108,15 @@ export class FileState {
     this.accountedSize = Math.max(this.accountedSize, size)
   }
 
-  /** Takes a size from the MDS. A later truncation replaces the size, and so does a new cap if nothing is unflushed. Otherwise the larger size is the newer one. */
+  /**
+   * Merges a size from the MDS into the local one. The size with the higher truncate seq wins. With equal seqs the
+   * larger size wins, since a file only grows between truncations.
+   */
   takeSize(from: Pick<InodeStat, 'size' | 'truncateSeq' | 'truncateSize' | 'changeAttr'>): void {
     const { truncateSeq, truncateSize, changeAttr } = from
     if (changeAttr > this.changeAttr) this.changeAttr = changeAttr
-    // A failover can undo a truncation whose reply was unsafe. A write that carried it would truncate the objects.
+    // The size that comes with a new cap always wins if nothing is unflushed. A failover can undo a truncation whose
+    // reply was unsafe, and a write that still carried its seq would make the OSDs truncate the objects.
     const isAuthoritative = this.awaitsSize && this.isSettled
     this.awaitsSize = false
     if (!isAuthoritative && truncateSeq < this.data.truncateSeq) return

@@ -97,14 +97,15 @@ export class OpenFile {
     if (reads) handles.reads += delta
     if (writes) handles.writes += delta
     if (writes && handles.writes === 0 && this.#needsClosingFlush()) dirty.markDirty({ isAwaited: isStriped })
-    // An opened handle is followed by the cap of its reply.
+    // After an open, #check() runs when the caller passes on the cap of the reply.
     if (delta < 0) this.#check()
   }
 
   /**
-   * Returns whether the last writer ends with a flush even if nothing is unflushed. Its acknowledgement says that the journal has no
-   * max size for this client any more. A mere release can be lost with the MDS, whose successor would then probe each object.
-   * Unless the file is striped, that costs only time, so no call waits for this flush.
+   * Returns whether closing the last writer sends a flush even if nothing is unflushed. A flush is acknowledged once
+   * the MDS has journaled that this client no longer writes, whereas a release can be lost in a failover. The next MDS
+   * would then work out the size by probing the objects. For a file that is not striped, probing is merely slow, so
+   * `close()` waits for the flush only if the file is striped.
    */
   #needsClosingFlush(): boolean {
     if (this.#gone !== undefined || this.#isReadOnlyFor('write')) return false
@@ -301,9 +302,10 @@ export class OpenFile {
       Object.assign(this.#adopt(session, capId, true), { realm, issueSeq: seq, migrateSeq })
     }
     const cap = this.#cap
-    // An export without a cap ID says that the rank has not found the inode of a reclaimed cap.
+    // After a failover, a rank that cannot find the inode of a reclaimed cap sends an export with the cap ID 0.
     const isMissing = op === CapOp.Export && capId === 0n
-    // The release of a lost cap would drop the size of unflushed writes.
+    // The message is about a cap that this file no longer uses. The caller may release that cap only if the file is
+    // settled: the MDS would otherwise take the old size as final, without the unflushed writes.
     if (cap?.session !== session || (cap.capId !== capId && !isMissing)) return !this.state.isSettled
     this.#mayBePurged ||= isMissing
     if (op === CapOp.Export) this.#forgetCap()
@@ -347,7 +349,8 @@ export class OpenFile {
   /** Holds new writes back until those with the old snap context are flushed, and the new context is known. */
   invalidateSnapContext(): void {
     const cap = this.#cap
-    // A flush in flight may have crossed the snap message. Once the session has lapsed, a truncation may have followed it.
+    // A flush in flight may reach the MDS after the snapshot, so it is repeated for the snapshot. That needs a live
+    // session: once the session has lapsed, another client may have truncated the file, and the size would be wrong.
     const { isSnapContextCurrent, dirty } = this.state
     const hasCrossed = isSnapContextCurrent && !dirty.isClean && !dirty.hasUnsent
     if (hasCrossed && cap?.session.isLive === true) {

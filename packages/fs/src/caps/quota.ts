@@ -30,7 +30,7 @@ interface Account {
   reported: number
   /** Amount that this client has freed, and that is neither used again nor shown by `reported`. */
   credit: number
-  /** Amount that was credited in the current period. The rest of the credit expires with that period. */
+  /** Amount that was credited in the current period (see PERIOD_MS). */
   recentCredit: number
 }
 
@@ -41,7 +41,7 @@ export interface RealmQuota extends Record<Resource, Account> {
   fetchedAt: number
   /** `unknown` before the first reply; `late` while a refresh has been in flight for more than MAX_WAIT_MS. */
   state: 'unknown' | 'known' | 'late'
-  /** Number of the period of the last use. */
+  /** Number of the period in which the credits were last checked for expiry. */
   period: number
 }
 
@@ -50,7 +50,10 @@ const MAX_AGE_MS = 1000
 /** Time for which a change waits for newer statistics than the known ones. */
 const MAX_WAIT_MS = 1000
 const REFRESHING = { reason: 'slow', hint: 'the MDS has not sent the quota of a directory' } as const
-/** Half of the time after which the statistics are assumed to include a change. */
+/**
+ * Length of the periods by which credits expire. A credit lasts for the rest of its period and all of the next, so for
+ * 15 to 30 s. By then the statistics are assumed to show the freed space.
+ */
 const PERIOD_MS = 15_000
 const MAX_REALMS = 1024
 /** MDS_INO_GLOBAL_SNAPREALM: the realm of files with hard links, which is not a directory. */

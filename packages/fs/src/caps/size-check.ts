@@ -42,7 +42,10 @@ export class SizeCheck {
     return this.#mayNeedGroups || file.uid !== this.#uid || this.#mayHaveLostAccess(file)
   }
 
-  /** Returns whether the open is no evidence that the key may write the file now. A Create ignores the new mode. */
+  /**
+   * Returns whether the key may be unable to write the file although it has opened it for writing. Either the
+   * permissions have changed since, or the open has created the file with a mode that does not let its owner write.
+   */
   #mayHaveLostAccess({ mode, uid, mayHaveNewPermissions }: FileState): boolean {
     return mayHaveNewPermissions || (uid === this.#uid && (mode & constants.S_IWUSR) === 0)
   }

@@ -325,7 +325,7 @@ export class Client {
       await Promise.all(this.caps.files.map(file => file.settle(call)))
       const checks = checksSizes ? Array.from(this.extended, ([io, path]) => io.sync(call.step('close', path))) : []
       if (checks.length > 0) await Promise.allSettled(checks)
-      // Another listener of `beforeExit` has made a call.
+      // If another listener of `beforeExit` has started a call meanwhile, stay open until the next `beforeExit`.
       if (this.calls.stopped === undefined && !this.calls.isIdle) return setExitHook(this.#closeBeforeExit, true)
       const timedOut = new Promise<void>(resolve => (cancelTimer = setTimer(clock, closeTimeout, resolve)))
       await Promise.race([this.ranks.close(), timedOut])

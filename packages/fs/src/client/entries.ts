@@ -66,7 +66,10 @@ async function checkCreation(client: Client, call: Call, parent: Parent, kind: '
   throw (await lookUpEntry(client, call, parent)) === undefined ? refusal : call.error('EEXIST')
 }
 
-/** Creates a directory. Only a path that the user has named may be that of a new snapshot in `.snap`. */
+/**
+ * Creates a directory. With `mayBeSnapshot`, a path in `.snap` creates a snapshot. Callers set it only for a path that
+ * the user has passed, so that no snapshot is taken as a side effect.
+ */
 export async function mkdir(
   client: Client,
   call: Call,

@@ -118,7 +118,7 @@ export interface CopyOptions extends CallOptions {
 
 /** A range of a file. */
 export interface RangeOptions extends CallOptions {
-  /** Offset of the first byte. Default: the start of the file, or the position of the handle. */
+  /** Offset of the first byte. Default: the start of the file. */
   readonly start?: number | undefined
   /** Offset of the last byte, inclusive. Default: the end of the file. */
   readonly end?: number | undefined

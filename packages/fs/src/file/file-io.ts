@@ -97,7 +97,7 @@ export class FileIo implements Target {
   readonly #syncs: boolean
   /** Extension by the writes since the last `sync()`. */
   #extension: Extension | undefined
-  /** The quota checks in flight, which run in order. Resolves to the smallest size that they have refused. */
+  /** The last quota check in flight. Resolves to the smallest size that it or an earlier one has refused, or to Infinity. */
   #quotaChecks: Promise<number> | undefined
   #isClosed = false
 
@@ -319,7 +319,11 @@ export class FileIo implements Target {
     if (!this.#isClosed) this.#client.extended.set(this, path)
   }
 
-  /** Throws unless `max_file_size` and the quotas allow this size. */
+  /**
+   * Throws unless `max_file_size` and the quotas allow this size. The checks of concurrent writes run in the order of
+   * the calls, and each hands the smallest refused size to the next. Once a write is refused, so are the queued writes
+   * that end beyond it, even if space has become free meanwhile.
+   */
   async #allowSize(call: Call, file: FileState, size: number): Promise<void> {
     const { ranks, quotas } = this.#client
     if (!Number.isSafeInteger(size) || size > ranks.map.maxFileSize) throw call.error('EFBIG')
@@ -343,8 +347,9 @@ export class FileIo implements Target {
   }
 
   /**
-   * Removes file capabilities before the data changes, and setuid and setgid unless the user is root, as Linux does. Concurrent
-   * writes wait for one removal. The MDS would answer a second one before the first is in its journal.
+   * Removes file capabilities before the data changes, and setuid and setgid unless the user is root, as Linux does.
+   * Concurrent writes share one removal. The MDS would answer a second request before the first is durable, and a
+   * failover could then leave new data in a file that is still privileged.
    */
   async #dropPrivileges(call: Call, file: OpenFile): Promise<void> {
     while (file.privilegeRemoval !== undefined) await call.waitFor(file.privilegeRemoval, () => REMOVING_PRIVILEGES)
@@ -373,7 +378,10 @@ export class FileIo implements Target {
     return mode & (S_ISUID | ((mode & constants.S_IXGRP) === 0 ? 0 : S_ISGID))
   }
 
-  /** @param nextSize size that is written next. If that is too large, the file is not truncated; otherwise no quota refuses it */
+  /**
+   * Sets the size of the file. A caller that is about to write passes the resulting size as `nextSize`. It is checked
+   * against the limits first, so that a quota cannot refuse the new content after the old one is gone.
+   */
   async truncate(call: Call, size: number, nextSize: number = size): Promise<void> {
     if (!this.#access.writes) throw call.step('ftruncate').error('EINVAL')
     // An append that has already read the size would write at the old end, and so bring that size back.

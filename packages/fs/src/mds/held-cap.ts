@@ -133,7 +133,10 @@ export class HeldCap {
     return this.issued | (this.held & used)
   }
 
-  /** Takes over from the cap of a failed daemon, and returns the entry for the reconnect. The MDS grants unused bits again. */
+  /**
+   * Takes over from the cap of a failed daemon, and returns the entry for the reconnect. Of the bits for I/O, it claims
+   * only those in use. New I/O waits until the new MDS has granted its bits.
+   */
   reclaim(lost: HeldCap, used: number): ReclaimedCap {
     this.realm = lost.realm
     this.#wanted = lost.#wanted | used

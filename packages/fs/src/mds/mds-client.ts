@@ -279,7 +279,8 @@ export class MdsClient {
     this.#requests.delete(request.tid)
     request.dequeue?.()
     this.#throttle.remove(request)
-    // After a timeout or an abort the stall timer admits the next requests, whose calls may be about to end as well.
+    // A request without waiters has timed out or was aborted, and those behind it often end in the same moment.
+    // Admitting them now would send requests that nobody waits for, so that is left to #scheduleNudge().
     if (request.waiters.size > 0) this.#admit()
   }
 

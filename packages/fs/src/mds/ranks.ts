@@ -208,7 +208,11 @@ export class Ranks {
     return isServing(daemon) ? 'recover' : undefined
   }
 
-  /** Closes a `recover` session once its changes have an outcome. Only a close frees the caps whose messages were lost. */
+  /**
+   * Closes a `recover` session once its changes have an outcome. The MDS may have issued caps in messages that were
+   * lost with the old connection. This client cannot release caps that it does not know of, except by closing the
+   * session.
+   */
   #finishRecovery(session: Session): void {
     const { rank } = session
     if (this.isStopping(rank)) session.openWithoutReply()

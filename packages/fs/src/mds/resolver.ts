@@ -280,7 +280,8 @@ export class Resolver {
         acceptsReplica
       })
     const reply = await request(mask, batchKey)
-    // An MDS batches waiting requests with the same mask, and may then leave out the xattrs. It ignores the high bits otherwise.
+    // An MDS batches waiting requests with the same mask, and may then leave out the xattrs. The second request avoids
+    // the batching with random high bits in its mask, which have no other effect.
     const lacksXattrs = (mask & Cap.XattrShared) !== 0 && reply.inode!.xattrs === undefined
     const { inode, realms } = lacksXattrs ? await request(mask | (randomInt(1, 2 ** 15) << 16)) : reply
     return { inode: inode!, realms }

@@ -111,7 +111,11 @@ function featuresFor(required: Uint8Array): bigint {
 const MAX_RELEASES = 10_000
 /** Interval at which a close request is resent. An MDS ignores the request during an import. */
 const CLOSE_RETRY_MS = 1000
-/** Number of push seqs that one round of close requests tries, if the seq is unknown. */
+/**
+ * Number of push seqs that one round of close requests tries. The MDS accepts a close only with the right push seq,
+ * which a `recover` session learns from the reply to its open. A stopping rank sends no such reply. The session then
+ * finds the seq by brute force, counting up from the last one that it knew.
+ */
 const CLOSE_GUESSES = 256
 /** Types of the messages that advance the push seq of a session. A close request must carry that seq. */
 const PUSHES: ReadonlySet<number> = new Set(
@@ -165,7 +169,7 @@ export class Session {
   #pushCount = 0n
   /** Lower bound of the push seq at the end of the session that this one recovers. */
   readonly #recoveredPushSeq: bigint
-  /** Push seq of the next close request, if the session has opened without learning the seq. */
+  /** Next push seq to try, if the session has to guess it (see CLOSE_GUESSES). */
   #nextGuess: bigint | undefined
   /** Time at which the request to open the session was sent. */
   #openedAt = 0
@@ -272,7 +276,7 @@ export class Session {
     this.#scheduleTurn()
   }
 
-  /** Opens a `recover` session that the MDS has renewed. A stopping rank does not reply to the open, which has the push seq. */
+  /** Treats a `recover` session that the MDS has renewed as open, since a stopping rank does not reply to the open. */
   openWithoutReply(): void {
     if (this.state !== 'opening' || this.wasForgotten) return
     this.state = 'open'
@@ -314,7 +318,8 @@ export class Session {
       })
       if (signal.aborted) return connection.destroy()
       this.#connection = connection
-      // A file may have taken the cap of another rank meanwhile, and then no longer reclaims its own.
+      // Drain again. A file that has got a cap from another rank during the dial no longer reclaims its cap from this
+      // one, so its I/O under the old cap has to complete first.
       if (this.mode === 'reconnect') await this.#host.drainIo(this)
       signal.throwIfAborted()
       this.#sendOpen()

@@ -50,7 +50,10 @@ const PRIVATE_MODE = S_IRUSR | S_IWUSR
 
 const hasOwner = ({ attributes }: Metadata): boolean => attributes.uid !== undefined
 
-/** Returns the mode of a directory until its entries are complete. Without an owner, a repeated import would not change it. */
+/**
+ * Returns the mode that a directory has while it is filled, which is normally private. With `sameOwner: false` it
+ * includes the final mode: if the import is interrupted, the next one leaves the modes of existing directories alone.
+ */
 const initialMode = (metadata: Metadata): number => S_IRWXU | (hasOwner(metadata) ? 0 : metadata.attributes.mode)
 
 const encodeAcls = (metadata?: Metadata): Uint8Array | undefined =>
@@ -190,7 +193,10 @@ async function setXattrs(client: Client, call: Call, target: Target, xattrs: Met
     await forEachConcurrent(xattrs, ([name, value]) => changeXattr(client, call, target, name, value))
 }
 
-/** Returns whether an entry sets the permissions and the xattrs of its directory. One without an owner must not open up an old one. */
+/**
+ * Returns whether an entry sets the permissions and the xattrs of its directory. With `sameOwner: false` the archive is
+ * not trusted, and must not make an existing directory more permissive.
+ */
 const setsPermissions = (metadata: Metadata, dir: FoundDirectory): boolean => dir.isNew || hasOwner(metadata)
 
 /** Gives a directory the owner, the ACLs and the xattrs of an entry. Its owner can still create entries. */

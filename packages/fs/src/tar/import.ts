@@ -54,7 +54,10 @@ const importKinds = {
   lookUpId: 'function'
 } as const satisfies OptionKinds<ImportTarOptions>
 
-/** Number of directories that are remembered. An archive that returns to a directory after more changes its mtime. */
+/**
+ * Number of directories that are remembered. If an archive adds an entry to a directory that has been forgotten, that
+ * directory does not keep its mtime from the archive.
+ */
 const MAX_DIRECTORIES = 4096
 /** Maximum number of extents of a file that is buffered. */
 const MAX_BUFFERED_EXTENTS = 256
@@ -219,7 +222,8 @@ class Import {
         const lookup = client.resolver.lookUp(call, [...root.names, ...target])
         const existing = await ignoreCodes(lookup, 'ENOENT', 'ENOTDIR')
         if (existing === undefined || isDirectory(existing.inode)) throw refusal
-        // A second name would lead past the directories that protect a file that the archive has not created.
+        // An untrusted archive may link only to files that it has created. It could otherwise expose an existing file
+        // of a private directory under a name that anyone can reach.
         const { btime, uid, mode } = existing.inode
         const mayBeImported =
           toNanos(btime) >= this.#startNanos && uid === client.identity.uid && (mode & (S_ISUID | S_ISGID)) === 0

@@ -81,7 +81,7 @@ export type WatchNotifyListener = (event: MWatchNotify, data: Uint8Array) => voi
 
 /** Maximum payload of an op in bytes, which is above the OSDs' limit on the object size. */
 const MAX_DATA_BYTES = 256 * 1024 * 1024
-/** Maximum number of OSDs in a cluster of which a few ops are likely to need any one. */
+/** Number of OSDs up to which `preconnect()` dials them all. In a larger cluster, most connections would go unused. */
 const MAX_PRECONNECTED_OSDS = 8
 const REDIRECT_FLAGS = OsdFlag.Redirected | OsdFlag.IgnoreCache | OsdFlag.IgnoreOverlay
 
@@ -324,7 +324,10 @@ export class Objecter {
     }
   }
 
-  /** Fails an op whose signal was aborted. An op that has to go on only stops using the caller's buffer. */
+  /**
+   * Fails an op whose signal was aborted. If the op survives the abort, copies its data instead, so that the caller can
+   * reuse the buffer.
+   */
   #handleAbort(op: Op, signal: AbortSignal): void {
     if (op.signal === undefined) op.copyInputs()
     else this.#fail(op, abortReason(op, signal))
@@ -374,7 +377,10 @@ export class Objecter {
     })
   }
 
-  /** Replaces the probes of an object by their reads before a write is submitted, which a later attempt would see. */
+  /**
+   * Turns the pending probes of an object into full reads, before a write to it is submitted. A read that was sent only
+   * after the reply to its probe would see that write, although it was called first.
+   */
   #skipProbes(write: Request): void {
     for (const op of this.#probes.take(write)) {
       op.probe = undefined
@@ -432,7 +438,10 @@ export class Objecter {
     for (const other of [...earlier, op]) this.#dispatch(other)
   }
 
-  /** Admits the throttled ops on the same object as `next`, which does not queue behind them but must not overtake them. */
+  /**
+   * Admits the earlier ops on the object of `next` that still wait in a throttle. `next` does not wait in the same
+   * queue, and would otherwise overtake them.
+   */
   #admitEarlierOps(next: Op): void {
     const { oid, writes } = next.request
     if (this.#ops.size === this.#admitted.size || (!writes && this.#writes.count(oid) === 0)) return

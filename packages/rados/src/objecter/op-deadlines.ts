@@ -31,7 +31,7 @@ export class OpDeadlines<T extends Timed> {
   /** Time at which the next deadline check is due. */
   #nextCheckAt = Infinity
   #timer: NodeJS.Timeout | undefined
-  /** The system clock, with timers that `#timer` refers to. */
+  /** The system clock, except that `setTimer()` stores its Node timer in `#timer`. */
   readonly #clock: Clock = {
     ...systemClock,
     now: () => systemClock.now(),

@@ -215,7 +215,10 @@ function joined(inputs: readonly Uint8Array[]): Uint8Array {
 
 const UNSENT = 'so this op was not sent: limit the number of concurrent calls, or raise the timeout'
 
-/** Returns the cause of the timeout of an unsent op, given that of an earlier op. A fault of the cluster remains the cause. */
+/**
+ * Returns the cause of the timeout of an op that was queued behind an earlier one. If that op is merely slow, the hint
+ * blames the queue. Any other cause, such as a full pool, applies to both ops.
+ */
 export const causeBehind = (earlier: TimeoutCause): TimeoutCause =>
   earlier.reason === 'slow' ? { ...earlier, hint: `earlier ops are still in flight, ${UNSENT}` } : earlier
 

@@ -26,8 +26,8 @@ const MAX_DIAL_INTERVAL_MS = 2500
 /** Maximum fraction by which an interval is shortened, so that the clients of an OSD do not dial together. */
 const DIAL_JITTER = 0.2
 /**
- * Number of unsent bytes in the connection from which ops wait in the session. There, pings and renewals pass them, and an op
- * that is cancelled or moves to another OSD costs no bandwidth.
+ * Number of unsent bytes in the connection at which the session starts to queue further ops itself. Pings and renewals
+ * can overtake that queue, and a queued op that is cancelled or moves to another OSD costs no bandwidth.
  */
 const HIGH_WATER_MARK_BYTES = 1024 * 1024
 
@@ -198,7 +198,8 @@ export class OsdSession<Op extends SessionOp> {
   #handleFault(error: Error): void {
     const wasConnected = this.isConnected
     const wasStable = wasConnected && this.#host.clock.now() - this.#dialedAt > MAX_DIAL_INTERVAL_MS
-    // A ConfigError arises before anything is sent.
+    // Dial again at once if the connection had worked. The same goes for a ConfigError: it arises before anything is
+    // sent, so the OSD needs no protection from further dials.
     if (wasStable || error instanceof ConfigError) this.#dials = 0
     this.#connection = undefined
     this.#lastError = error
@@ -291,7 +292,8 @@ export class OsdSession<Op extends SessionOp> {
   #handleReply(message: Message): void {
     const { tid, data } = message
     const op = this.#ops.get(tid)
-    // Watches reconnect on every connection, so their replies do not show that it gets any work done.
+    // A reply shows that the connection works, so the delay between dials starts over. Replies to watches do not count:
+    // they also arrive on a connection that breaks at the first large op every time.
     if (this.#dials > 1 && op?.request.bypassesQueues !== true) this.#dials = 1
     this.#host.onReply(tid, decodeFront(MOSDOpReply, message), data)
   }

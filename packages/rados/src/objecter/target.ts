@@ -26,8 +26,9 @@ export interface TargetSpec {
   /** Whether the op frees space, and so may be sent to a full pool. */
   readonly freesSpace: boolean
   /**
-   * Whether the op maintains a watch or a lock, like a linger ping or a lock renewal. Such ops bypass the throttle,
-   * blocked ops and the client's full-pool check.
+   * Whether the op bypasses the throttle, blocked ops and the client's full-pool check. Set for ops that must not wait
+   * behind data: those of a watch (ping, acknowledgement, unwatch), lock renewals, and the reads of a `background`
+   * pool.
    */
   readonly bypassesQueues?: boolean
   /** Op flags: bits of OsdFlag (CEPH_OSD_FLAG_*). */

@@ -94,7 +94,8 @@ export class Throttle {
   #hasCapacity(bytes: number): boolean {
     const { maxInflightOps, maxInflightBytes } = this.#limits
     if (maxInflightOps > 0 && this.#ops >= maxInflightOps) return false
-    // As in `Throttle::_should_wait()`, an op above the limit waits only for another such op. The total may never fall to 0.
+    // An op that is larger than the limit waits only for another such op, as in `Throttle::_should_wait()`. If it
+    // waited for an empty throttle, one stuck op would hold it back.
     const needed = bytes > maxInflightBytes ? 0 : bytes
     return maxInflightBytes === 0 || this.#bytes + needed <= maxInflightBytes
   }

@@ -15,7 +15,10 @@ import type { Step } from '../steps.js'
 import type { Op, Request } from './op.js'
 import type { ThrottleLimits } from './throttle.js'
 
-/** Number of bytes that a probe reads. They are wasted on a larger object, and a burst sends 1,024 probes before any read. */
+/**
+ * Number of bytes that a probe reads. It is small because these bytes are read twice if the object is larger, and up to
+ * 1,024 probes can be in flight.
+ */
 export const PROBE_BYTES: number = 16 * 1024
 
 /** A STAT whose output is decoded only for a large object. */
@@ -32,8 +35,8 @@ export function probeFor({ steps, writes, bypassesQueues = false }: Request): re
 }
 
 /**
- * Returns the bytes that a probe takes from the throttle. It takes none if the limit on ops already keeps all probes within the
- * limit on bytes, as by default. The probes of a stuck PG then leave capacity for a large op.
+ * Returns the bytes that a probe counts against `maxInflightBytes`. With the default limits that is 0, since
+ * `maxInflightOps` probes cannot exceed it. Probes that hang on a stuck PG then do not keep a large op waiting.
  */
 export const probeBudget = ({ maxInflightOps, maxInflightBytes }: ThrottleLimits): number =>
   maxInflightOps > 0 && maxInflightOps * PROBE_BYTES <= maxInflightBytes ? 0 : PROBE_BYTES

@@ -55,7 +55,10 @@ export function read<E extends Encoding = undefined>(request?: ReadRequest<E>): 
   return { copiesOutput: true, ...rangeStep(OsdOpCode.Read, { offset, length }, copy) }
 }
 
-/** Size from which the data of a read is never copied, even if the reply has other reads of the same op. */
+/**
+ * Size from which a read returns a view of the reply, which saves a copy. A smaller result gets memory of its own, so
+ * that it does not keep the whole reply alive.
+ */
 const BULK_BYTES = 64 * 1024
 
 const dataBuffer = (data: Uint8Array): Buffer => (data.length < BULK_BYTES ? ownBuffer(data) : toBuffer(data))

@@ -30,7 +30,7 @@ export const imageError = (errno: keyof typeof Errno, pool: Pool, oid: string, w
 export async function throwAfterCleanup(error: unknown, cleanup: Promise<unknown>, leftover: string): Promise<never> {
   const isClean = await cleanup.then(() => true).catch(() => false)
   if (isClean) throw error
-  // The reason of a signal belongs to the caller.
+  // Only a RadosError is modified. Anything else may be the reason of the caller's signal, and is wrapped instead.
   const why = isError(error) ? error.message : String(error)
   const failure =
     error instanceof RadosError ? error : new RadosError(Errno.ECANCELED, { pool: '', oid: '' }, why, { cause: error })

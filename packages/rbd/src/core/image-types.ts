@@ -44,8 +44,8 @@ export interface ReadOptions<E extends Encoding = undefined> extends OpOptions, 
 /** Options of the methods that return a stream. */
 export interface StreamOptions extends OpOptions {
   /**
-   * Number of bytes that the stream buffers before applying backpressure, and the maximum size of the chunks of a readable
-   * stream. Default: Node's default, and chunks of up to 4 MiB.
+   * Number of bytes that the stream buffers before applying backpressure. A readable stream also cuts its chunks to
+   * this size. Default: Node's for a writable stream; a readable stream buffers one chunk of up to 4 MiB.
    */
   readonly highWaterMark?: number | undefined
 }

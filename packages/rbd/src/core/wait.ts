@@ -29,8 +29,8 @@ export const wasStalled = (rados: Rados, { timeout }: OpOptions): boolean =>
   (timeout ?? rados.timeout) === undefined && sinceStall(rados) < DEFAULT_TIMEOUT_MS
 
 /**
- * Keeps a write without an effect in the objecter while this client waits for another, which may be waiting for space. A full
- * pool then counts as a stall of this client too. Returns a function that stops it.
+ * Keeps sending a write that has no effect, while this client waits for the owner of the lock. If the owner is stuck on
+ * a full pool, this write gets stuck too, so `onStall` learns of it. Returns a function that stops the writes.
  */
 export function probeForStall({ data, pool, hasDataPool, header }: ImageCtx): () => void {
   const stop = new AbortController()

@@ -271,8 +271,9 @@ export class ImageReader {
   }
 
   /**
-   * Returns whether an object map has sent the read to an ancestor that lacks the object. The map may be older than a flatten,
-   * after which that ancestor can be removed.
+   * Returns whether the read has skipped a level because of its object map, and has then found no object in an
+   * ancestor. That need not be a hole: the level may have been flattened since its map was loaded, and the ancestor
+   * removed. The caller therefore checks that the ancestors still exist.
    */
   async #mayHaveReadRemovedAncestor(): Promise<boolean> {
     let hasSkipped = this.#hasSkippedObject

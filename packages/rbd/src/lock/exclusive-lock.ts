@@ -693,7 +693,7 @@ interface LockHolder {
   readonly options: OpOptions
 }
 
-/** Returns a pool for watches and locks. They need no space, and the removals that free space need them. */
+/** Returns a pool whose ops are allowed even if it is full. Watches and locks use it, since removing data needs them. */
 const fullTry = (pool: Pool): Pool => pool.with({ full: 'try' })
 
 /** Waits for a notification with the given opcode, for at most `timeout` milliseconds. */

@@ -58,7 +58,8 @@ export function writeImage(image: WritableImage, extents: readonly WriteExtent[]
   const range = { offset: start, length: last.offset + last.data.length - start }
   let attempts = 0
   return submit(image, range, options, (writer, { progress, onProgress }) => {
-    // The request runs again after a change of the header, and may then be stored in part.
+    // `isQueued` makes the hint of a timeout say that the write was not sent. That can only be said of the first
+    // attempt: if a change of the header has made the write start again, parts of it may be stored.
     progress.isQueued = attempts++ === 0
     const byObject = new Map<number, WriteExtent[]>()
     for (const extent of extents) {

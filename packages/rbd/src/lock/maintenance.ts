@@ -6,6 +6,12 @@
   A writable handle is already watching the header, and keeps the lock afterwards. The body runs while writes are blocked,
   except in `Operation#forEachObject()`. There the lock is handed over on request, and the operation starts again as a request
   to the new owner.
+
+    walk    one call of `forEachObject()`
+    visit   the task of a walk, run for one object
+    step    a visit while writes are unblocked
+    pass    one round of steps: first for all objects, then for those that were written meanwhile
+    batch   the first visits, made before writes are unblocked, so that a walk advances between two handovers
 */
 import { encode } from '@cephwire/codec'
 import { forEachConcurrent, onAbort, systemClock } from '@cephwire/internal'
@@ -54,11 +60,14 @@ export interface ObjectWalk {
   readonly end: number
   readonly filter?: (writer: ObjectWriter, object: number) => boolean
   /**
-   * Whether a write undoes the visit of its object, which is then visited again. Otherwise a visit is final, and the walk
-   * resumes after a handover. Default: false.
+   * Whether an object has to be visited again if it is written after its visit, as when the object map is rebuilt. Such
+   * a walk starts over after a handover of the lock; any other resumes where it was. Default: false.
    */
   readonly revisits?: boolean
-  /** Replaces the last visit, which blocks writes, if the writes have been faster than the visits. */
+  /**
+   * Called for each object that still needs another visit at the end, if there are too many to visit while writes are
+   * blocked.
+   */
   readonly onTooManyWrites?: (object: number) => void
 }
 
@@ -176,7 +185,8 @@ export class Operation {
     const options = { ...this.options, signal }
     let notified: Promise<void> | undefined
     let result: T
-    // A request that waits for writes to a full pool must let the removal of a snapshot pass. Its sender repeats it.
+    // Another client's request waits at most MAX_BLOCK_MS for the writes in flight, and its sender then repeats it. In
+    // a full pool those writes hang, and the request would hold up a later one that frees space by removing a snapshot.
     const limit = isRemoteRequest === true ? { signal, timeout: MAX_BLOCK_MS } : options
     this.#guard = await lock.beginOperation(limit, { blocksWrites })
     try {
@@ -192,8 +202,9 @@ export class Operation {
         // Even after a failure or a handover: a writer with a stale snapshot context would modify a snapshot.
         notified = lock.releaseAfter(notifyHeaderUpdate(this.image, this.options))
       }
+      // The body may have changed the header. What runs next under this lock, such as a walk for another client, must
+      // not use the cached one.
       if (isBorrowed && this.#guard.blocksWrites) await this.#applyFeatures()
-      // The steps of another client's request may follow, and must not use the old header.
       else lock.lease.invalidate()
     } catch (error) {
       lock.lease.invalidate()
@@ -237,7 +248,8 @@ export class Operation {
     const { concurrency = DEFAULT_CONCURRENCY } = options
     const cursor = this.#cursor!
     const objects = await this.#objectsOf(walk)
-    // Such a walk starts over after each handover, and so would never end beside a kernel that writes.
+    // A walk with `revisits` starts over after each handover. A kernel client that keeps writing takes the lock back
+    // each time, so after one handover the walk keeps the lock until it is done.
     if (revisits && cursor.requestsLock && cursor.wasHandedOver) return this.#walkAlone(objects, options, task)
     let first = revisits ? objects.start : Math.max(objects.start, cursor.resumeAt)
     if (cursor.requestsLock) first = await this.#visitBatch({ ...objects, start: first }, concurrency, task)
@@ -415,8 +427,8 @@ export const asSoleWriter = <T>(
  * operation, forwards the operation to that client.
  *
  * @param options.beforeForward called before each attempt to forward the operation, with the global_id of the owner
- * @param options.confirmDone called when a repeated request fails with the errno of an operation that is already done, such as
- *   EINVAL for a flatten. Returns whether the operation has taken effect. Omitted where the errno has no other cause
+ * @param options.confirmDone returns whether the operation has taken effect. A repeated request fails if the first one has
+ *   succeeded, such as a flatten with EINVAL. Pass this if that errno can also mean a real failure
  * @returns the result of `body`, or undefined if the lock owner performed the operation
  * @throws RadosError with the errno returned by the lock owner; the same errors as `withExclusiveLock()`
  */

@@ -167,7 +167,8 @@ export class ForwardedRequest {
         this.#options.signal
       )
       if (event === undefined) {
-        // An owner that has finished accepts the same ID, and announces nothing.
+        // Repeat an accepted request with a new ID. If the owner has finished it and the result was lost, it would
+        // accept the old ID again but never announce a result.
         if (isAccepted) this.#id = this.#newId()
         return undefined
       }

@@ -103,7 +103,8 @@ export async function finishSnapshot(
   const oid = objectMapOid(id, snapshot.id)
   const xattrs = await ignoreErrno('ENOENT', pool.getXattrs(oid, options))
   if (xattrs?.has(UNFINISHED_XATTR) === false) return true
-  // HEAD may have been written since, so its map can no longer be copied. The snapshot's map goes last, as the marker.
+  // HEAD may have been written since, so the maps are rebuilt instead of copied. The snapshot's own map is rebuilt
+  // last: while it is missing or unfinished, a later call knows that it has to repeat this repair.
   const next = snapshots.find(each => each.id > snapshot.id) ?? head
   for (const view of features.has('fast-diff') ? [next, snapshot] : [snapshot]) {
     await rebuildObjectMap({ ...image, header, view }, options)

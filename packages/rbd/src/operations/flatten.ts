@@ -109,7 +109,8 @@ async function detach(operation: Operation, link: ParentLink, detachesFirst: boo
   await operation.headerOp().setXattr(NOTE_XATTR, encode(noteCodec, link)).run(options)
   const isUnlisted = !detachesFirst && (header.features.has('deep-flatten') || header.snapshots.length === 0)
   if (isUnlisted) await removeChildRecord(image, link, options)
-  // Another flatten may have ended first. The read is executed after the write.
+  // ENOENT means that another flatten has detached the parent first. Ops on one object are executed in order, so the
+  // read can be sent at once, and still returns the state after the detach.
   const detached = ignoreErrno('ENOENT', cls.addUpdates(operation.headerOp(), detachParent).run(options))
   const [, state] = await Promise.all([detached, readState(image, options)])
   return { ...state, isUnlisted }

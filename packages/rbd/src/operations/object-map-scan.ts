@@ -125,7 +125,8 @@ async function rebuildSnapshotMap(image: OpenImage, operation: Operation, option
   try {
     if (view.overlap === 0) await update(saveMap(map.count, map.states))
     else {
-      // A copy-up adds an object to the snapshots of a clone. Those after the save mark the map themselves.
+      // A write to a clone can copy an object up from the parent, which adds it to the snapshots too. Once the map is
+      // saved, writers record that in it. To catch the copy-ups during the scan, the missing objects are queried again.
       await withExclusiveLock(image, options, async locked => {
         await cls.addUpdates(locked.headerOp(), invalidateMap(locked.header, view.id)).run(locked.options)
         await update(saveMap(map.count, map.states))

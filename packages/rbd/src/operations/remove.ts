@@ -260,7 +260,10 @@ export async function releaseParent(
   })
 }
 
-/** A snapshot in the trash is local to its cluster, and has no cached data. librbd removes it without a journal event. */
+/**
+ * Features that normally make this client refuse to modify an image, but not to remove a snapshot from its trash. Such
+ * a snapshot is not mirrored and has no cached data, and librbd removes it without a journal event.
+ */
 const UNRELATED_TO_TRASHED_SNAPSHOTS: readonly Feature[] = ['journaling', 'non-primary', 'dirty-cache']
 
 async function removeIfUnused(parent: NamedImage, snapshotId: bigint, options: OpOptions): Promise<void> {

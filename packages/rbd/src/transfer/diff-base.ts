@@ -50,8 +50,8 @@ const costOf = ({ data }: HeldRecord): number => (data?.length ?? 0) + RECORD_OV
  *
  * @param from the start snapshot; undefined for a diff from an empty image
  * @param settings.earlier the result of an earlier verification of the same diff
- * @param settings.isLocked whether no other client can write. If one can, no record is dropped, and the verification ends
- *   where it would have to
+ * @param settings.isLocked whether no other client can write. If one can, the verification will be repeated under the
+ *   lock, and needs the records of the diff again. It therefore stops early once it cannot keep them all in memory
  * @throws RadosError with ESTALE
  */
 export async function verifyBase(

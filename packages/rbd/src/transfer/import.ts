@@ -130,7 +130,8 @@ export async function populate(
     }
     await asSoleWriter(image, { signal, timeout }, owned => {
       lock = owned.lock
-      // Without an object map, the removal would take one op per object, and the source chooses the size of the image.
+      // Record the written objects, so that a failed import removes only those. Without an object map, a removal takes
+      // one op for every possible object, and a damaged or hostile source can claim a size of petabytes.
       if (!image.header.features.has('object-map')) lock.modifiedObjects = new Set()
       return fill(owned)
     })

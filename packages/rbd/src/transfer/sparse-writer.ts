@@ -172,7 +172,8 @@ export class SparseWriter {
       end = isAllZero ? data.length : blockEnd(start)
       while (end < data.length && isZeroAt(end) === isHole) end = blockEnd(end)
       if (isHole && isEmpty) continue
-      // A hole shares the op of the data after it. With striping, it may lie in other objects, which the op would create.
+      // A hole is zeroed in the same op as the data after it, unless the image is striped. The hole may then cover
+      // other objects than the data, and a write op would create them just to hold zeros.
       const sharesOp = !isHole || (end < data.length && this.#image.header.layout.stripeCount === 1)
       if (sharesOp) chunk.pending.push({ offset: offset + start, data: data.subarray(start, end), isHole })
       else addWrite(chunk, zeroImage(this.#image, { offset: offset + start, length: end - start }, this.#opOptions))

@@ -81,7 +81,8 @@ export class Attributes {
     if (this.#policy === 'archive')
       return { uid: source.uid, gid: source.gid, mode: isLink ? kept.mode : source.mode & MODE_BITS }
     if (isLink) return kept
-    // The owner of a file may gain anything, and its readers x. The x of a directory would open the files below it.
+    // A sync removes the permissions that the source lacks, but adds only those that expose no data: any for the owner
+    // of a file, and x for those who can already read it. A directory gains none, since x would expose the files in it.
     const harmless = typeOf(source) === 'file' ? S_IRWXU | ((kept.mode & 0o044) >> 2) : 0
     return { ...kept, mode: (kept.mode | harmless) & (plainMode(source) | 0o7000) }
   }
@@ -97,7 +98,7 @@ export class Attributes {
     return this.#policy === 'archive' && !this.hasSameMtime(source, existing)
   }
 
-  /** Changes an entry in its place, which warnings call `name`. Returns whether anything has changed. */
+  /** Sets the attributes of an existing entry, and returns whether any has changed. `name` is its path in warnings. */
   async update(
     path: string,
     source: FileStats,
@@ -137,7 +138,8 @@ export class Attributes {
       const owner = await this.#setOwner(file, path, created, wanted)
       let mode = isExact ? withoutForeignIds(wanted, owner) : wanted.mode & 0o777
       const losesGroup = !isExact && owner.gid !== wanted.gid
-      // Members of the old group become others, and others become members.
+      // With another group, users move between the classes "group" and "others". So that nobody gains access, both
+      // classes get only the bits that both had. Multiplying by 0o11 copies those bits into both places.
       if (losesGroup) mode &= S_IRWXU | ((mode & (mode >> 3) & 7) * 0o11)
       if (found.includes(true) && (losesGroup || !(await this.#fs.copyAcl(path, temporary)))) {
         await this.#warn('the ACLs of replaced files, which become private', path)
@@ -160,7 +162,10 @@ export class Attributes {
     if (await this.#source!.hasXattrs(type === 'directory' ? joinPath(path, '.') : path)) await this.#warnOfXattrs(path)
   }
 
-  /** Warns of the xattrs in a file or a tree that the user has named, if `checkSource()` does not look for them. */
+  /**
+   * Warns of xattrs in a file or a tree that the user has named, if the source can search a whole tree (`findXattrs`).
+   * For other sources, `checkSource()` examines each entry.
+   */
   async checkTop(path: string, isDirectory: boolean, signal: AbortSignal): Promise<void> {
     const source = this.#source!
     if (this.#policy !== 'archive' || this.#hasFoundXattrs || source.findXattrs === undefined) return

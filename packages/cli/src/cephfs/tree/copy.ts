@@ -101,7 +101,10 @@ export class TreeCopy {
   readonly #warn: Warn
   /** Copies of the files with hard links, by their inode in the source; undefined if the copy has failed. */
   readonly #firstLinks = new Map<string, Promise<FirstLink | undefined>>()
-  /** Inodes with hard links in the destination that are the copy of a source, and so cannot be that of another. */
+  /**
+   * Inodes with hard links in the destination that have been matched to a source file. If another source file finds the
+   * same inode at its name, it needs a copy of its own.
+   */
   readonly #claimed = new Set<string>()
   readonly #mediumFiles = new Semaphore(MEDIUM_FILE_CONCURRENCY)
   readonly #largeFiles = new Semaphore(LARGE_FILE_CONCURRENCY)
@@ -160,7 +163,7 @@ export class TreeCopy {
       await this.#options.onChange?.('mkdir', to)
     } else {
       if (archive && !dryRun) await unlockDirectory(destination, to, existing)
-      // New files must not appear in a directory that is wider than its source.
+      // Update the mode first, so that new files do not appear in a directory that is more permissive than its source.
       if (!archive && !isTop) await this.#update(to, stats, existing, directories)
       if (this.#options.delete === true) await this.#deleteExtraneous(directories, stats)
     }
@@ -170,11 +173,11 @@ export class TreeCopy {
       if (isNew && !dryRun) await destination.setTimes(to, { mtimeMs: stats.mtimeMs })
       return
     }
-    // The copy has changed the mtime, and the owner and the mode may forbid further changes.
+    // The attributes are set last: adding entries changes the mtime, and the final owner or mode may forbid it.
     await this.#checkInPlace(directories)
     if (!dryRun) await this.#attributes.update(path, stats, await destination.lstat(path), { name: to, isNew })
     if (existing === undefined || !this.#attributes.differ(stats, existing)) return
-    // An owner that cannot be set is no change.
+    // Count only what has really changed. An owner that this user may not set would otherwise count in every run.
     if (dryRun || this.#attributes.differ(await destination.lstat(path), existing)) await this.#countUpdate(to)
   }
 
@@ -300,7 +303,8 @@ export class TreeCopy {
     if (existing !== undefined) await this.#checkInPlace(parent)
     const link = async (temporary: string): Promise<void> => {
       await destination.link(first!.path, temporary)
-      // The first path may be in a directory that belongs to another user by now.
+      // The directory of the first copy may have got its final owner by now. That user could have swapped the file, to
+      // make this process link to a file of their choice.
       if (inodeOf(await destination.lstat(temporary)) !== first!.inode) throw changedError()
     }
     const target = { fs: destination, directory: parent.to, path: to }
@@ -320,7 +324,7 @@ export class TreeCopy {
     throw refusal(`${to} was moved`, Errno.ESTALE)
   }
 
-  /** Returns whether a sync has to examine an entry further before it copies it. */
+  /** Returns whether the stats give a sync no reason to copy an entry. `#isUnchanged()` makes the remaining checks. */
   #looksUnchanged(stats: FileStats, existing: FileStats): boolean {
     if (this.#options.skipUnchanged !== true || typeOf(stats) !== typeOf(existing)) return false
     return (
@@ -391,9 +395,9 @@ export class TreeCopy {
   }
 
   /**
-   * Deletes the entries of one directory that the source does not have. The evidence is the ENOENT for that very name,
-   * or another spelling in its place, from a directory that can be listed and has not moved. Absence from a listing alone
-   * is never the reason.
+   * Deletes the entries of one directory that the source does not have. A listing can miss entries, so each name is
+   * looked up in the source. It is deleted if that gives ENOENT, or finds only another spelling of the name. Nothing is
+   * deleted if the source directory cannot be listed or has moved.
    */
   async #deleteExtraneous(directories: Directories, directory: FileStats): Promise<void> {
     const { from, to } = directories

@@ -54,7 +54,8 @@ export function localFileSystem(platform: NodeJS.Platform = process.platform): F
       // Node's types lack this encoding for opendir().
       for await (const entry of await fs.opendir(raw(directory), { encoding: 'buffer' as BufferEncoding })) {
         const name = decodeByteString(entry.name as unknown as Buffer)
-        // A listing on Windows does not tell a junction, which is a link, from a folder of OneDrive, which is none.
+        // On Windows, a listing gives junctions and OneDrive folders the same type. Only lstat() shows that a junction
+        // is a link, and that a OneDrive folder is a directory.
         const isUncertain = platform === 'win32' && !entry.isFile()
         const type = isUncertain ? await fs.lstat(raw(joinPath(directory, name))).catch(() => entry) : entry
         yield { name, isDirectory: type.isDirectory() }

@@ -76,7 +76,8 @@ export async function replaceWith(
     await fs.rename(temporary, path)
   } catch (error) {
     await fs.unlink(temporary).catch((failure: unknown) => {
-      // A timeout or an eviction. One error may have ended the copies of many files.
+      // After a timeout or an eviction, the temporary file stays, and the error says so. Many copies can fail with the
+      // same error object, so only the first adds its file to the message.
       const isLeft = failure instanceof CephError && failure.code.startsWith('ERR_')
       if (isLeft && error instanceof CephError && !error.message.includes(LEFTOVER))
         error.message += LEFTOVER + temporary

@@ -6,7 +6,7 @@ import type { RbdContext } from '../context.js'
 export async function diff(context: RbdContext): Promise<void> {
   const { flags, op } = context
   const image = await openImage(context)
-  // Unlike rbd, this does not trust the clean state of the object maps, which is wrong after a rollback.
+  // `fastDiff` is left off, unlike in rbd: after a rollback, the object maps can show a changed object as clean.
   const options = { ...op, from: flags.fromSnap, wholeObject: flags.wholeObject }
   const listed = (async () => {
     const found: { readonly offset: number; readonly length: number; readonly exists: string }[] = []
