@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { expect } from 'chai'
 import { bundled } from './support/bundled.js'
 import type { Program } from '@cephwire/build/bundle'
@@ -7,16 +8,21 @@ const src = 'packages/cli/src'
 /** Modules that `cephwire fsid` imports dynamically. */
 const fsid = [`${src}/client.ts`, `${src}/commands/mon-command.ts`]
 
-/** Patterns of the modules that must not be loaded for a simple monitor command. */
-const lazy = [
-  /\/proxy\.ts$|^node_modules\/socks\//,
-  /^packages\/test-monitor\//,
-  /^packages\/maps\/src\/(crush|feature-map|fsmap|health|mgrmap|osdmap|servicemap)(\/|\.ts$)/,
-  /^packages\/mon-client\/src\/(daemons\/(?!target)|watch\/decoded-maps|config\/(generated\/|option-table))/,
-  /^packages\/commands\/src\/(described|line|words\/)/,
-  /^packages\/cli\/src\/(argparse\/(?!flags)|terminal\/(?!escape|progress)|(completion|daemonperf|decode|doctor|mcp|pcap|top|watch)\/)/,
-  /^packages\/cli\/src\/(command-table|help\/(?!typos))/,
-  /^node_modules\/(?!buffer-layout\/)/
+/** Files and folders that must not be loaded for a simple monitor command, by their parent folder. */
+const lazy = Object.entries({
+  packages: 'fs/ observe/ rados/ rbd/ test-monitor/',
+  'packages/maps/src': 'crush/ feature-map.ts fsmap/ health.ts mgrmap.ts osdmap/ servicemap.ts',
+  'packages/mon-client/src': 'config/generated/ config/option-table.ts daemons/ subscriptions/decoded-maps.ts',
+  'packages/commands/src': 'argparse/',
+  [src]: 'argparse/ commands/daemonperf.ts completion/ decode/ doctor/ help/ mcp/ pcap/ proxy.ts terminal/ top/ watch/'
+}).flatMap(([parent, names]) => names.split(' ').map(name => `${parent}/${name}`))
+
+/** The only modules of those folders, and of node_modules, that such a command loads. */
+const eager = [
+  `${src}/argparse/flags.ts`,
+  `${src}/help/typos.ts`,
+  `${src}/terminal/progress.ts`,
+  'node_modules/buffer-layout/lib/Layout.js'
 ]
 
 describe('the start-up of cephwire', () => {
@@ -37,7 +43,10 @@ describe('the start-up of cephwire', () => {
       'packages/messenger/src/connect.ts',
       'packages/maps/src/monmap.ts'
     ])
-    expect([...modules.keys()].filter(path => lazy.some(pattern => pattern.test(path)))).to.deep.equal([])
+    const missing = lazy.filter(path => !existsSync(new URL(`../../../${path}`, import.meta.url)))
+    expect(missing, 'paths of this test that no longer exist').to.deep.equal([])
+    const isLazy = (path: string): boolean => [...lazy, 'node_modules/'].some(prefix => path.startsWith(prefix))
+    expect([...modules.keys()].filter(isLazy)).to.have.members(eager)
     // Size budget: start-up time grows with the amount of code that is loaded.
     expect(modules.size).to.be.lessThan(300)
     expect(weight(modules)).to.be.lessThan(550_000)
