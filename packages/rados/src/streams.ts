@@ -104,7 +104,7 @@ function versionReader(io: IoContext, oid: string, op: ReadOpOptions): ReadAhead
     firstVersion ??= outcome.version
     if (outcome.version === firstVersion) return outcome.outputs[0] as Buffer
     throw staleError(
-      'The object was changed while it was read: try again, or pass allowChanges: true if it only grows or is locked'
+      'The object was changed while it was read: try again. If it is only appended to, or only its metadata changes (as when a lock is renewed), pass allowChanges: true'
     )
   }
 }

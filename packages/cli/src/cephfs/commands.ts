@@ -24,7 +24,7 @@ const COPY_NOTE =
   'A file is written under a temporary name and then renamed. It keeps its mtime and its holes. Symbolic links within a ' +
   'tree are copied as links, and never followed. Without --archive, a new file has the permissions of its source less the umask, ' +
   'a replaced file keeps its owner and its permissions, and special files are errors.'
-const SYNC_NOTE = `Copies the files whose size or mtime differs, and creates the destination if it is missing. ${COPY_NOTE} A chmod of the source reaches the copy, but gives r or w to the group and to others only with --archive.`
+const SYNC_NOTE = `Copies the files whose size or mtime differs, and creates the destination if it is missing. ${COPY_NOTE} A changed mode is copied too, but the group and others gain read or write permission only with --archive.`
 
 /** The `cephfs` subcommands, grouped by their heading in the help. */
 export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>> = {

@@ -23,7 +23,7 @@ const flags: ToolFlagHelp<CephfsFlags> = {
   remove: { help: 'Remove the attribute' },
   readOnly: { help: 'Refuse every change' },
   privileged: { help: 'Let the client set any owner and mode, as root can' },
-  noSameOwner: { help: 'Give entries the uid and gid of the requests, and skip all that grants a privilege' },
+  noSameOwner: { help: 'Ignore the owners in the archive, and privileges such as setuid bits and devices' },
   verbose: { help: 'Print each change' },
   noProgress: { help: 'Show no progress' }
 }

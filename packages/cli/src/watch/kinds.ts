@@ -149,7 +149,7 @@ async function watchMonMap(context: WatchContext): Promise<void> {
       const after = quorumNames(monStatus, map)
       const lines = quorumChanges(quorum, after, map.ranks)
       quorum = after
-      if (lines.length > 0) await report(context, 'quorum', lines, json())
+      if (lines.length > 0) await report(context, '', lines, json())
     }
   }
   // Any client may read the monmap, but the quorum requires caps.

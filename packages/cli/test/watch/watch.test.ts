@@ -120,7 +120,7 @@ describe('cephwire watch', () => {
       words(io)
         .map(line => line.replace(/\[v2.*?\]/g, 'ADDR'))
         .sort()
-    ).to.deep.equal(['monmap e1 mons a at ADDR, b at ADDR, c at ADDR', 'quorum quorum a,b,c'])
+    ).to.deep.equal(['monmap e1 mons a at ADDR, b at ADDR, c at ADDR', 'quorum a,b,c'])
   })
 
   it('`cephwire watch kv:PREFIX` prints the existing config-keys and reports when they are removed', async () => {

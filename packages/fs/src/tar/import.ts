@@ -191,7 +191,8 @@ class Import {
     const key = names.join('/')
     const call = this.#step(key)
     const isTrusted = this.#options.sameOwner !== false
-    if (type.endsWith('Device') && !isTrusted) return this.#warn('devices are skipped in an import without owners')
+    if (type.endsWith('Device') && !isTrusted)
+      return this.#warn('devices are skipped unless the owners of the archive are kept')
     const metadata = await this.#metadataOf(entry)
     if (this.#directories.size > MAX_DIRECTORIES) {
       await this.#finishDirectories(other => other !== '' && !`${key}/`.startsWith(`${other}/`))
@@ -214,7 +215,7 @@ class Import {
       })
       this.#directories.set(key, { ready, metadata: { ...metadata, acls: new Map(), xattrs: new Map() } })
     } else if (type === 'Link') {
-      const target = this.#namesOf(entry.target, `the target of the hard link ${entry.path},`)
+      const target = this.#namesOf(entry.target, `the hard link ${entry.path} is invalid: its target`)
       const refusal = reader.error(
         `the hard link ${entry.path} leads to ${entry.target}, which is not an imported file`
       )
@@ -334,7 +335,7 @@ class Import {
       if (namespace === undefined) await this.#warn(`the xattr ${name} is skipped: CephFS does not have its namespace`)
       // `security.capability` is a setuid by another name.
       else if (namespace === 'user' || sameOwner) xattrs.set(name, value)
-      else await this.#warn(`the xattr ${name} is skipped in an import without owners`)
+      else await this.#warn(`the xattr ${name} is skipped unless the owners of the archive are kept`)
     }
 
     let mode = isSymlink ? 0o777 : sameOwner ? entry.mode : entry.mode & ~(S_ISUID | S_ISGID)

@@ -121,7 +121,8 @@ export function parseImageSpec(rados: Rados, spec: ImageSpec, method: string): P
  */
 export function parseNewImageSpec(rados: Rados, spec: NewImageSpec, method: string): ParsedImage {
   const image = parseImageSpec(rados, spec, method)
-  if (image.isId || image.snapshot !== undefined) throw invalidValue(`${method}(): a new image takes no id or snapshot`)
+  if (image.isId || image.snapshot !== undefined)
+    throw invalidValue(`${method}(): expected a name, without an id or a snapshot`)
   checkName(image.name, method)
   return image
 }

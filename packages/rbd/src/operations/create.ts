@@ -226,7 +226,7 @@ function layoutOf(pool: Pool, given: CreateOptions, settings: Settings, method: 
     return { objectSize, stripeUnit: unit, stripeCount: count }
   }
   const why = `${count} stripes of ${unit} bytes do not fit objects of ${objectSize} bytes`
-  if (given.stripe !== undefined) throw outOfRange(`${method}(): option stripe: ${why}`)
+  if (given.stripe !== undefined) throw outOfRange(`${method}(): ${why}: change the option stripe or objectSize`)
   throw imageError('EINVAL', pool, DIRECTORY_OID, `rbd_default_stripe_count and rbd_default_stripe_unit: ${why}`)
 }
 
