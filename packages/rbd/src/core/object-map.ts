@@ -12,11 +12,21 @@ import { imageError } from './errors.js'
 import { headerOid } from './header.js'
 import { waitFor } from './wait.js'
 import type { Codec } from '@cephwire/codec'
-import type { OpOptions } from '@cephwire/rados'
+import type { OpOptions, Pool } from '@cephwire/rados'
 import type { SnapshotView } from './header.js'
 import type { ImageCtx, MayExist } from './image-ctx.js'
 
 export const ObjectState = { None: 0, Exists: 1, Pending: 2, ExistsClean: 3 } as const
+
+/** Maximum number of objects in an object map: MAX_OBJECT_MAP_OBJECT_COUNT of cls_rbd. */
+const MAX_OBJECTS = 256_000_000
+
+/** @throws RadosError with EINVAL if an image has too many objects for an object map. The OSD would give no reason */
+export function checkMapSize(pool: Pool, oid: string, objects: number): void {
+  if (objects <= MAX_OBJECTS) return
+  const why = `The image would have ${objects} objects, but the feature object-map allows only ${MAX_OBJECTS}`
+  throw imageError('EINVAL', pool, oid, why)
+}
 
 /** A decoded object map: the two-bit state of each data object. */
 export interface ObjectMap {

@@ -16,7 +16,7 @@ import {
 } from '../core/directory.js'
 import { imageError, isMissing, throwAfterCleanup } from '../core/errors.js'
 import { bitsOf, FEATURES, headerOid, opKinds, WRITABLE_FEATURES } from '../core/header.js'
-import { objectMapOid } from '../core/object-map.js'
+import { checkMapSize, objectMapOid } from '../core/object-map.js'
 import { readSettings } from '../core/settings.js'
 import { formatSpec, parsePoolRef } from '../core/spec.js'
 import { validatePool } from './pools.js'
@@ -153,6 +153,7 @@ export async function createImage(
     hasFormat1(pool, name, options)
   ])
   if (isTaken) throw imageError('EEXIST', pool, name, 'The image already exists')
+  if (features.has('object-map')) checkMapSize(pool, name, countObjects(layout, size))
   const data = store.id === pool.id ? undefined : store.id
   if (data !== undefined) features.add('data-pool')
 

@@ -13,7 +13,7 @@ import * as cls from '../cls/rbd.js'
 import { bulkKinds } from '../core/bulk.js'
 import { imageError } from '../core/errors.js'
 import { headerOid } from '../core/header.js'
-import { verifyObjectMap } from '../core/object-map.js'
+import { checkMapSize, verifyObjectMap } from '../core/object-map.js'
 import { bytesBefore, firstObjectOfSet } from '../lock/image-writer.js'
 import { assertHead, runMaintenance } from '../lock/maintenance.js'
 import type { OptionKinds } from '@cephwire/internal'
@@ -113,6 +113,8 @@ async function resizeMap(operation: Operation, size: number): Promise<void> {
     // A map flagged as invalid may be unreadable or list objects past the end. A later rebuild will resize it.
     if (!isErrno(error, 'EINVAL', 'ESTALE')) throw error
     const [flags] = await cls.read(pool, headerOid(header.id), [cls.getFlags(cls.HEAD)], operation.options)
-    if (flags === 0n) throw error
+    if (flags !== 0n) return
+    checkMapSize(pool, headerOid(header.id), Number(objects))
+    throw error
   }
 }

@@ -173,6 +173,15 @@ for (const release of releasesUnderTest()) {
       expect(await theirs('ls')).to.equal('ours0\nours1\nours3\ntheirs0\ntheirs1\ntheirs3\n')
     })
 
+    it('create() and resize() say why a size is too large for an object map', async () => {
+      await rbd.create('rbd/vast', 2 ** 20)
+      const image = await rbd.open('rbd/vast')
+      for (const call of [() => rbd.create('rbd/vaster', 2 ** 50), () => image.resize(2 ** 50)]) {
+        expect(String(await rejection(call()))).to.match(/EINVAL.*the feature object-map allows only/)
+      }
+      await rbd.remove('rbd/vast')
+    })
+
     it('createSnapshot() and resize() are forwarded to the librbd client that owns the exclusive lock, without disrupting it', async () => {
       await rbd.create('rbd/busy', 8 * 2 ** 20)
       const { evaluate, end } = await writerOf('busy')
