@@ -1,5 +1,5 @@
-import { formats } from '@cephwire/commands/internal'
 import { UsageError } from '../errors.js'
+import type { formats as commandFormats } from '@cephwire/commands/internal'
 import type { LogLevel } from '@cephwire/mon-client'
 
 /** Spellings of the `ceph` flags that take a value, such as `-o` and `--out-file`, keyed by flag name. */
@@ -51,6 +51,8 @@ export function takesValue(name: FlagName): name is keyof typeof valueFlags {
 /** Cluster log levels. Each level has a `--watch-LEVEL` flag. */
 export const logLevels = ['debug', 'info', 'sec', 'warn', 'error'] as const satisfies readonly LogLevel[]
 
+/** Allowed values of `--format`. Importing the list would make `--version` load the signatures of all commands. */
+const formats: typeof commandFormats = ['json', 'json-pretty', 'xml', 'xml-pretty', 'plain', 'yaml']
 export type Format = (typeof formats)[number]
 
 export function isJson(format: Format | undefined): boolean {
