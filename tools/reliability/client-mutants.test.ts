@@ -19,13 +19,8 @@ const LIVENESS = 'mon-client/src/session/liveness.ts'
 
 /** One mutation for each class of bug. */
 const bugs: readonly Mutant[] = [
-  bug(
-    'a new session does not resend pending requests',
-    REQUESTS,
-    'this.#queue.sessionOpened({ hadConnectionFaults })',
-    'void hadConnectionFaults'
-  ),
-  bug('resend: false is ignored', REQUESTS, 'if (resend === false)', 'if (false)'),
+  bug('a new session does not resend pending requests', REQUESTS, 'this.#queue.sessionOpened()', 'void 0'),
+  bug('resend: false is ignored', REQUESTS, 'resend !== false', 'true'),
   bug(
     'a late reply settles another request',
     REQUESTS,

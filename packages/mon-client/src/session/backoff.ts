@@ -6,12 +6,12 @@ import type { RandomNumber } from './targets.js'
 /** Lower bound of the hunt interval multiplier. With less, rounds would follow each other without a pause. */
 const MIN_MULTIPLIER = 0.1
 /**
- * Retry delay as a fraction of the outage's duration so far. The client therefore retries often early in an outage (40
+ * Retry delay as a fraction of the outage's duration so far. The client therefore retries often early in an outage (60
  * times in the first five seconds) and rarely in a long outage.
  */
 const OUTAGE_FRACTION = 1 / 10
-/** Minimum delay before retrying a monitor whose connection dropped. */
-const MIN_RETRY_DELAY_MS = 25
+/** Minimum delay before retrying a monitor whose connection dropped. On a lossy link it is paid every few replies, so it is short. */
+const MIN_RETRY_DELAY_MS = 5
 /**
  * Minimum delay before retrying a dropped connection if the client has never had a session. At that point, a host that
  * closes the connection may not be a monitor at all.

@@ -52,7 +52,8 @@ export class Candidates {
    */
   async next(signal: AbortSignal): Promise<readonly MonTarget[]> {
     const known = this.#monitors.targets
-    const lookup = (this.#pendingLookup ??= this.#resolve(signal))
+    this.#pendingLookup ??= this.#resolve(signal)
+    const lookup = this.#pendingLookup
     // The wait ends with the first address, or with the error of the lookup.
     if (known.length + this.#configured.length === 0) await Promise.race([lookup, this.#firstAddress.next(signal)])
     await waitAtMost(lookup, DNS_WAIT_MS, this.#clock, signal)

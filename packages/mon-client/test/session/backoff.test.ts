@@ -59,14 +59,14 @@ describe('Backoff', () => {
       backoff.sessionLost()
       delays.push(backoff.reconnectDelay)
     }
-    expect(delays).to.deep.equal([0, 0, 25, 25, 25, 25, 25, 25, 25])
+    expect(delays).to.deep.equal([0, 0, 5, 5, 5, 5, 5, 5, 5])
     backoff.sessionOpened()
     await clock.advance(3000)
     backoff.sessionLost()
     expect(backoff.reconnectDelay).to.equal(0)
   })
 
-  it('Backoff allows about 40 sessions in the first five seconds when sessions keep dropping', async () => {
+  it('Backoff allows about 60 sessions in the first five seconds when sessions keep dropping', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
     let sessions = 0
@@ -75,10 +75,10 @@ describe('Backoff', () => {
       backoff.sessionOpened()
       backoff.sessionLost()
     }
-    expect(sessions).to.be.within(35, 45)
+    expect(sessions).to.be.within(55, 65)
   })
 
-  it('Backoff retries a dropped connection after 25 to 500 ms, with ±50% jitter', async () => {
+  it('Backoff retries a dropped connection after 5 to 500 ms, with ±50% jitter', async () => {
     const delays = async (random: number): Promise<number[]> => {
       const clock = createFakeClock()
       const backoff = new Backoff(hunting, clock, 10_000, () => random)
@@ -91,11 +91,11 @@ describe('Backoff', () => {
       }
       return delays
     }
-    expect(await delays(0.5)).to.deep.equal([25, 25, 100, 400, 500, 500])
-    expect(await delays(0)).to.deep.equal([12.5, 12.5, 50, 200, 250, 250])
+    expect(await delays(0.5)).to.deep.equal([5, 25, 100, 400, 500, 500])
+    expect(await delays(0)).to.deep.equal([2.5, 12.5, 50, 200, 250, 250])
   })
 
-  it('Backoff retries dropped connections about 40 times in the first five seconds and twice per second afterwards', async () => {
+  it('Backoff retries dropped connections about 60 times in the first five seconds and twice per second afterwards', async () => {
     const clock = createFakeClock()
     const backoff = new Backoff(hunting, clock, 10_000)
     backoff.sessionOpened()
@@ -106,7 +106,7 @@ describe('Backoff', () => {
       for (; clock.now() < end; count++) await clock.advance(backoff.retryDelay)
       return count
     }
-    expect(await tries(5000)).to.be.within(38, 42)
+    expect(await tries(5000)).to.be.within(58, 62)
     expect(await tries(60_000)).to.be.within(119, 121)
   })
 

@@ -292,7 +292,7 @@ describe('hunt()', () => {
       () => Promise.resolve('x'),
       { backoff, failFast: false }
     )
-    await h.clock.advance(24)
+    await h.clock.advance(4)
     expect(h.opened).to.deep.equal([])
     await h.clock.advance(1)
     expect(await h.result).to.equal('x')

@@ -146,7 +146,7 @@ describe('SessionKeeper', () => {
     }
     await keeper.open(never)
     await clock.advance(10_000)
-    expect(opened.length).to.be.within(45, 55)
+    expect(opened.length).to.be.within(60, 80)
   })
 
   it('SessionKeeper yields to the event loop within a backlog of osdmaps, and keeps the order of messages', async () => {
