@@ -127,6 +127,11 @@ describe('parseConfigEntity()', () => {
     })
   }
 
+  it('the error for a long invalid name shows no part of a key in it', () => {
+    const name = `${'x'.repeat(30)} AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ==`
+    expect(() => parseConfigEntity(name, 'options')).to.throw(TypeError, /^(?!.*DSnFKq)/)
+  })
+
   it('parseConfigEntity() escapes control characters in its error message', () => {
     expect(() => parseConfigEntity('client.\x1b[31m', 'options')).to.throw(TypeError, '"client.\\u{1b}[31m"')
   })

@@ -1,5 +1,6 @@
 import { toBytes } from '../bytes.js'
 import { CodecError } from '../errors.js'
+import { redactKeys } from '../redact.js'
 import { record } from '../struct/table.js'
 import { byteString, u32 } from '../struct/wire-types.js'
 import { EntityType, entityTypeName, parseEntityType } from './entity-type.js'
@@ -54,7 +55,9 @@ export function parseAuthEntity(text: string): AuthEntity {
 
 const MAX_QUOTED_LENGTH = 64
 
-function invalidName(text: string, reason: string): CodecError {
+function invalidName(name: string, reason: string): CodecError {
+  // A key is redacted first, because it would not be recognized after the cut.
+  const text = redactKeys(name)
   const quoted = text.length > MAX_QUOTED_LENGTH ? `${text.slice(0, MAX_QUOTED_LENGTH)}…` : text
   const escaped = quoted.replace(/[\p{C}\u2028\u2029]/gu, c => `\\u{${c.codePointAt(0)!.toString(16)}}`)
   return new CodecError(`Not an entity name: "${escaped}": ${reason}`)
