@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { hasProgram } from '@cephwire/testing/needs'
 import { makeDirectory, measure } from './measure.js'
 import { describeMachine, formatTable } from './report.js'
 import { filterWorkloads, groups, programOf } from './workloads.js'
@@ -65,13 +66,18 @@ try {
     writeFileSync(values.json, `${JSON.stringify(report, null, 2)}\n`)
 }
 
-/** Returns whether each checkout has the program of a workload, and reports its rows if not. */
+/** Returns whether this host and each checkout have the programs of a workload, and reports its rows if not. */
 function isRunnable(work: Workload): boolean {
   const program = programOf(work)
   const lacks = (directory?: string): boolean => directory !== undefined && !existsSync(join(directory, program))
   const checkout = lacks(directory) ? values.checkout : lacks(beside) ? values.beside : undefined
-  if (checkout === undefined) return true
-  for (const name of Object.keys(work.rows)) console.error(`${name}: skipped, ${checkout} lacks the program ${program}`)
+  const missing = work.needs?.filter(name => !hasProgram(name)) ?? []
+  if (checkout === undefined && missing.length === 0) return true
+  const why =
+    checkout === undefined
+      ? `this host lacks ${missing.join(', ')} (see --help)`
+      : `${checkout} lacks the program ${program}`
+  for (const name of Object.keys(work.rows)) console.error(`${name}: skipped, ${why}`)
   return false
 }
 

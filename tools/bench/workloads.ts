@@ -11,6 +11,8 @@ export interface Workload {
   readonly other: string
   /** Name of the baseline in the table. Default: its command line. */
   readonly otherName?: string
+  /** Programs that the workload needs besides those of Ceph. */
+  readonly needs?: readonly string[]
   /** Command lines that run once, before the first round. */
   readonly prepare?: readonly string[]
   /** Whether one round is enough, because the work takes minutes and its figure hardly varies. */
@@ -60,7 +62,8 @@ const nbd = (work: 'copy' | 'random', rows: Workload['rows']): Workload => ({
   rows,
   ours: `node nbd.mjs cephwire ${work}`,
   other: `node nbd.mjs qemu-nbd ${work}`,
-  otherName: 'qemu-nbd'
+  otherName: 'qemu-nbd',
+  needs: ['qemu-nbd', 'nbdinfo', work === 'copy' ? 'nbdcopy' : 'fio']
 })
 
 /** Creates a workload for a command of `cephwire rbd` and of Ceph's `rbd`. */
@@ -68,7 +71,8 @@ const rbd = (work: string, rows: Workload['rows']): Workload => ({
   rows,
   ours: `node rbd.mjs cephwire ${work}`,
   other: `node rbd.mjs rbd ${work}`,
-  otherName: 'rbd'
+  otherName: 'rbd',
+  needs: ['/usr/bin/time']
 })
 
 const transfer = (work: string, name: string): Workload => rbd(work, { [name]: 'time', [`${name}, memory`]: 'memory' })
@@ -116,6 +120,7 @@ const sftp = (work: 'get' | 'put', requestKiB?: number): Workload => ({
   },
   ours: `node sftp.mjs sftp ${work} ${scaled(512)} ${requestKiB ?? 0}`,
   other: `node sftp.mjs cephfs ${work} ${scaled(512)}`,
+  needs: ['sftp', '/usr/bin/time'],
   otherName: `cephfs ${work}`,
   prepare: [`node sftp.mjs cephfs get ${scaled(512)}`]
 })
@@ -125,6 +130,7 @@ const sftpMemory = (work: 'get' | 'put'): Workload => ({
   rows: { [`sftp: ${work} ${count(2048)} MiB, memory`]: 'memory' },
   ours: `node sftp.mjs sftp ${work} ${scaled(2048)}`,
   other: `node sftp.mjs sftp ${work} ${scaled(512)}`,
+  needs: ['sftp', '/usr/bin/time'],
   otherName: 'a quarter of the size',
   runsOnce: true
 })
@@ -137,6 +143,7 @@ function tar(work: 'export' | 'import', other: 'get' | 'put'): Workload {
     rows: { [name]: 'time', [`${name}, memory`]: 'memory' },
     ours: command(work),
     other: command(other),
+    needs: ['/usr/bin/time'],
     otherName: `${other} -r`,
     prepare: [command('export')]
   }
@@ -147,6 +154,7 @@ const tarMemory = (work: 'export' | 'import', kind: 'files' | 'mebibytes', size:
   rows: { [`cephfs tar: ${work} ${count(size)} ${kind === 'files' ? 'files' : 'MiB'}, memory`]: 'memory' },
   ours: `node tar.mjs ${work} ${kind} ${scaled(size)}`,
   other: `node tar.mjs ${work} ${kind} ${scaled(size / 4)}`,
+  needs: ['/usr/bin/time'],
   otherName: 'a quarter of the size',
   runsOnce: true
 })

@@ -67,6 +67,19 @@ describe('the benchmark command', () => {
     })
   })
 
+  itWith('the benchmark names the programs that this host lacks, and skips their rows', ['symbolic links'], () => {
+    const path = process.env['PATH']
+    process.env['PATH'] = import.meta.dirname
+    try {
+      expect(bench('--only', 'nbdcopy').lines).to.deep.equal([
+        'NBD: nbdcopy of 512 MiB: skipped, this host lacks qemu-nbd, nbdinfo, nbdcopy (see --help)',
+        'No row is left to measure'
+      ])
+    } finally {
+      process.env['PATH'] = path
+    }
+  })
+
   itWith(
     'the benchmark names the rows whose program the other checkout lacks, before it starts a cluster',
     ['symbolic links'],

@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process'
 import { lstatSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { debianPackages, findCorpus as findCorpusDirectory, hasProgram } from './optional.mjs'
+import { debianPackages, findCorpus as findCorpusDirectory, hasProgram as findProgram } from './optional.mjs'
 import type { AsyncFunc, Func, Suite } from 'mocha'
 
 export { corpusFingerprint } from './corpus-fingerprint.js'
@@ -14,6 +14,9 @@ export { asPlatform, npmCommand } from './platform.js'
 
 /** Returns the directory of ceph-object-corpus. Lint does not see the types of JavaScript from other packages. */
 export const findCorpus: () => string | undefined = findCorpusDirectory
+
+/** Returns whether a program is installed, given its name or its absolute path. */
+export const hasProgram: (program: string) => boolean = findProgram
 
 /** Something that this machine lacks, and the command that provides it. */
 export interface Missing {
