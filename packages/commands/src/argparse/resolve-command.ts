@@ -66,7 +66,7 @@ function byPrefix(descriptions: readonly CommandDescription[]): ByPrefix {
 }
 
 function validateFields(command: CommandFields, described: readonly CommandDescription[]): CommandFields {
-  let rejection: unknown
+  let rejection: InvalidCommandError | undefined
   for (const { sig } of described) {
     try {
       return withFormat(checkSignature(command, sig))
@@ -75,8 +75,10 @@ function validateFields(command: CommandFields, described: readonly CommandDescr
       rejection ??= error
     }
   }
-  if (rejection !== undefined) throw rejection as InvalidCommandError
-  return command
+  if (rejection === undefined) return command
+  const { message, prefix, argument, allowed, cause } = rejection
+  const advice = 'To send the object without validation, wrap it in custom()'
+  throw new InvalidCommandError(`${message}. ${advice}`, { prefix, argument, allowed, cause })
 }
 
 function checkSignature(command: CommandFields, sig: readonly ArgDesc[]): CommandFields {

@@ -70,7 +70,7 @@ describe('resolveCommand()', () => {
       'an out-of-range value',
       { prefix: 'coffee brew', cups: 10 },
       'cups',
-      /^coffee brew: cups: 10 not in range \[1, 9\]; expected <int\[1-9\]>$/
+      /^coffee brew: cups: 10 not in range \[1, 9\]; expected <int\[1-9\]>\. .* custom\(\)$/
     ],
     ['a value of the wrong type', { prefix: 'coffee brew', cups: 'two' }, 'cups', /"two" is not an integer/],
     [

@@ -1,5 +1,5 @@
 import { InvalidCommandError } from '@cephwire/commands'
-import { matchBuiltinSignature } from '@cephwire/commands/internal'
+import { commandPrefix, matchBuiltinSignature } from '@cephwire/commands/internal'
 import * as argparse from '@cephwire/commands/argparse'
 import { Waiters } from '../abort.js'
 import { deferred } from '../deferred.js'
@@ -13,6 +13,8 @@ import type { CommandTrace } from './command-trace.js'
 const DESCRIBE: MonCommand = 'get_command_descriptions'
 /** Matches a command line that starts with the word `ceph`, as when it was pasted from a shell. */
 const LEADING_CEPH = /^\s*ceph(\s|$)/
+/** Matches the commands that `ceph` sends to one daemon: `tell osd.0 …` and `pg 1.0 …`. */
+const FOR_ONE_DAEMON = /^\s*(tell|pg\s+\d+\.[\da-f]+)(\s|$)/
 
 /**
  * Validates commands and sends them to the monitors or to the manager, in the order of the calls.
@@ -69,6 +71,10 @@ export class CommandRouter {
   ): Promise<CommandReply> {
     if (typeof given === 'string' && LEADING_CEPH.test(given)) {
       throw new InvalidCommandError(`Leave out the leading "ceph": for example, command('health') runs "ceph health"`)
+    }
+    if (FOR_ONE_DAEMON.test(isCommandLine(given) ? given : commandPrefix(given))) {
+      const examples = `tell('osd.0', 'version') or tell('1.0', 'query')`
+      throw new InvalidCommandError(`A command for one daemon or PG needs tell(): for example, ${examples}`)
     }
     const { requests, monmaps, clock } = this.#context
     const since = clock.now()

@@ -146,6 +146,19 @@ describe('MonClient#command()', () => {
     expect((await last).text()).to.equal('done')
   })
 
+  it('a command line for one daemon or PG is refused at once, with an error that points to tell()', async () => {
+    for (const line of ['tell osd.0 version', 'pg 1.1f query']) {
+      expect((await rejection(fake.client.command(line))).message).to.include('needs tell()')
+    }
+    expect(sent()).to.deep.equal([])
+  })
+
+  it('a command object that fails validation is refused with an error that points to custom()', async () => {
+    const refused = rejection(fake.client.command({ prefix: 'osd pool create', pool: 'a', pg_num: -1.5 }))
+    await reply(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
+    expect((await refused).message).to.include('wrap it in custom()')
+  })
+
   it('100 commands that are issued without a session share one get_command_descriptions request', async () => {
     fake.reachable = () => false
     await fake.lose()

@@ -3,6 +3,9 @@ import { isError } from '@cephwire/codec/internal'
 import { isErrno, PoolNotFoundError, RadosError } from '@cephwire/rados'
 import type { Pool } from '@cephwire/rados'
 
+/** Cause of EDQUOT when a snapshot is added to an image's header. */
+export const SNAPSHOT_LIMIT_REACHED = 'the image has reached its snapshot limit'
+
 /** Returns whether the error reports a missing object. A missing pool does not match. */
 export const isMissing = (error: unknown): boolean => isErrno(error, 'ENOENT')
 

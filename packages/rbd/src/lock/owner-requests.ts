@@ -6,11 +6,12 @@
   requester's side, and RequestServer the owner's.
 */
 import { randomBytes } from 'node:crypto'
-import { encode, Errno } from '@cephwire/codec'
+import { encode, Errno, errnoName, errnoText } from '@cephwire/codec'
 import { blob, bool, byteString, optional, record, s32, u32, u64, versioned } from '@cephwire/codec/struct'
 import { isErrno, RadosError } from '@cephwire/rados'
 import { systemClock } from '@cephwire/internal'
 import { rawNamespace } from '../cls/rbd.js'
+import { SNAPSHOT_LIMIT_REACHED } from '../core/errors.js'
 import { probeForStall, timeoutOf, wasStalled } from '../core/wait.js'
 import { nameOf } from './managed-lock.js'
 import { NOT_SUPPORTED, NOTIFY, NOTIFY_TIMEOUT_MS, NotifyOp, resultOf, tryDecode } from './watch-notify.js'
@@ -58,6 +59,25 @@ const ALREADY_DONE: Partial<Record<RequestType, keyof typeof Errno>> = {
   Rename: 'EEXIST',
   UpdateFeatures: 'EINVAL',
   MetadataUpdate: 'ENOENT'
+}
+
+/** The operation of each request, and the causes that its errnos stand for. An owner reports only the errno. */
+const REFUSALS: Record<RequestType, readonly [operation: string, causes?: Readonly<Record<string, string>>]> = {
+  Flatten: ['flatten the image', { EINVAL: 'it has no parent' }],
+  Resize: ['resize the image', { EINVAL: 'shrinking was not allowed, or the size is too large for an object map' }],
+  SnapCreate: ['create the snapshot', { EEXIST: 'its name is in use', EDQUOT: SNAPSHOT_LIMIT_REACHED }],
+  SnapRemove: ['remove the snapshot', { ENOENT: 'it does not exist', EBUSY: 'it is protected or in use' }],
+  RebuildObjectMap: ['rebuild the object map', { EINVAL: 'the image lacks the feature object-map' }],
+  Rename: ['rename the image', { EEXIST: 'the new name is in use' }],
+  UpdateFeatures: ['change the features', { EINVAL: 'they are already as requested, or conflict with other features' }],
+  Sparsify: ['sparsify the image'],
+  MetadataUpdate: ['change the metadata', { ENOENT: 'the key does not exist' }]
+}
+
+function describeRefusal(owner: Locker, type: RequestType, result: number): string {
+  const [operation, causes] = REFUSALS[type]
+  const cause = causes?.[errnoName(result)] ?? errnoText(result)
+  return `${nameOf(owner)}, which owns the exclusive lock, could not ${operation}: ${cause}`
 }
 
 /** Time in milliseconds without progress after which an accepted request is sent again: `rbd_request_timed_out_seconds`. */
@@ -120,7 +140,7 @@ export class ForwardedRequest {
     if (result === undefined) return 'retry'
     if (result >= 0) return 'done'
     if (result === NOT_SUPPORTED) return 'unsupported'
-    if (!isRetry(result)) throw new RadosError(-result, this.#ref)
+    if (!isRetry(result)) throw new RadosError(-result, this.#ref, describeRefusal(owner, this.#request.type, result))
     // librbd would answer the same ID with the same result.
     this.#id = this.#newId()
     return (await this.#waitForResult({ isAccepted: false })) === 0 ? 'done' : 'retry'

@@ -9,7 +9,7 @@ import { ignoreErrno } from '@cephwire/rados/internal'
 import { addSnapshotTo } from '../cls/io.js'
 import { Protection } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
-import { imageError } from '../core/errors.js'
+import { imageError, SNAPSHOT_LIMIT_REACHED } from '../core/errors.js'
 import { checkWritable, headerOid, opKinds, readHeader, readSnapshots } from '../core/header.js'
 import { findSnapshot, findUserSnapshot, lookUpSnapshot } from '../core/image-ctx.js'
 import { objectMapOid } from '../core/object-map.js'
@@ -186,7 +186,14 @@ async function addSnapshot(
     await rados.mon.pools.removeSelfManagedSnapshot(data.id, id, { signal, timeout })
     // Another client has added a higher ID first.
     if (isErrno(error, 'ESTALE')) return addSnapshot(operation, name, namespace, assertQuiesced)
-    throw error
+    if (error.code !== 'EDQUOT') throw error
+    const advice = 'remove a snapshot, or raise the limit'
+    throw new RadosError(
+      error.errno,
+      error,
+      `Cannot create snapshot ${name}, since ${SNAPSHOT_LIMIT_REACHED}: ${advice}`,
+      { cause: error }
+    )
   }
 }
 
