@@ -12,6 +12,11 @@ body:
       label: Output of doctor
       description: Run `npx cephwire doctor` with the same configuration. It prints no key, but it does print addresses.
       render: text
+  - type: textarea
+    attributes:
+      label: Debug log
+      description: Run it again with `NODE_DEBUG=cephwire`, and paste its stderr. The log has no keys or data, but it has addresses and the names of pools, objects and files.
+      render: text
   - type: input
     attributes:
       label: Versions

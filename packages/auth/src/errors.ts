@@ -100,8 +100,13 @@ export class KeyringError extends AuthError {
   readonly line: number | undefined
   /** The entity for which a valid keyring has no key. Undefined for other keyring errors. */
   readonly missingEntity: string | undefined
+  /**
+   * Set if there is no keyring, if a keyring was found in place of a bare key or the reverse, or if a key itself is invalid.
+   * Undefined for other keyring errors.
+   */
+  readonly reason: 'no-file' | 'wrong-kind' | 'invalid-key' | undefined
 
-  constructor(reason: string, options: KeyringErrorOptions = {}) {
+  constructor(message: string, options: KeyringErrorOptions & { readonly reason?: KeyringError['reason'] } = {}) {
     const { file, line } = options
     const at =
       file === undefined
@@ -109,7 +114,8 @@ export class KeyringError extends AuthError {
           ? ''
           : `line ${line}: `
         : `${file}${line === undefined ? '' : `:${line}`}: `
-    super(at + reason, options)
+    super(at + message, options)
+    this.reason = options.reason
     this.file = file && redactKeys(file)
     this.line = line
     this.missingEntity = options.missingEntity && redactKeys(options.missingEntity)

@@ -72,7 +72,9 @@ export class Keyring {
       const location = { file, line }
       if (value !== undefined) {
         if (current === undefined)
-          throw new KeyringError(isKey(bytes) ? BARE_KEY_MESSAGE : 'Entry before the first [section]', location)
+          throw isKey(bytes)
+            ? new KeyringError(BARE_KEY_MESSAGE, { ...location, reason: 'wrong-kind' })
+            : new KeyringError('Entry before the first [section]', location)
         try {
           if (current !== 'skipped') readEntry(current, name, value, location)
         } finally {

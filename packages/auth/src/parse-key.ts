@@ -14,18 +14,18 @@ import type { KeyringErrorOptions } from './errors.js'
  */
 export function parseKey(text: string | Uint8Array, location: KeyringErrorOptions = {}): CryptoKey {
   const digits = trim(typeof text === 'string' ? new TextEncoder().encode(text) : text)
-  if (digits.length === 0) throw new KeyringError('The key is empty', location)
+  const invalid = (message: string): KeyringError => new KeyringError(message, { ...location, reason: 'invalid-key' })
+  if (digits.length === 0) throw invalid('The key is empty')
+  if (digits.includes(OPEN)) throw new KeyringError(KEYRING_MESSAGE, { ...location, reason: 'wrong-kind' })
   const bytes = decodeBase64(digits)
-  if (bytes === undefined)
-    throw new KeyringError(digits.includes(OPEN) ? KEYRING_MESSAGE : 'The key is not valid base64', location)
+  if (bytes === undefined) throw invalid('The key is not valid base64')
   try {
     const key = cryptoKeyCodec.decode(new Reader(bytes))
-    if (key.type === CryptoKeyType.None)
-      throw new KeyringError('Key type 0 (none) cannot be used to authenticate', location)
+    if (key.type === CryptoKeyType.None) throw invalid('Key type 0 (none) cannot be used to authenticate')
     return key
   } catch (error) {
     // The CodecError is not kept as a cause, because it reveals offsets within the decoded key.
-    if (error instanceof CodecError) throw new KeyringError(reasonOf(bytes, error), location)
+    if (error instanceof CodecError) throw invalid(reasonOf(bytes, error))
     throw error
   } finally {
     bytes.fill(0)

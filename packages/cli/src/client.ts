@@ -1,9 +1,10 @@
-import { nearName } from '@cephwire/internal'
+import { nearName, setDebugOutput } from '@cephwire/internal'
 import { connect } from '@cephwire/mon-client'
 import { parseCephArgs } from '@cephwire/mon-client/internal'
 import { ExitCode, ProxyError, UsageError, failureOf } from './errors.js'
 import { printStderr, write } from './io.js'
 import { withSpinner } from './terminal/progress.js'
+import type { DebugSection } from '@cephwire/internal'
 import type { Dial } from '@cephwire/messenger'
 import type { Environment, MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { ConfigOverride } from '@cephwire/mon-client/internal'
@@ -130,6 +131,19 @@ export async function connectCluster(line: CommandLine, io: Io, overrides: Overr
   return client
 }
 
+/** Level of `--debug-ms` from which the debug log shows each frame. */
+const FRAMES_DEBUG_LEVEL = 10
+
+/** Turns the debug log on if the command line has `--debug-ms N` or `--debug-monc N`. Of Ceph's form `N/M`, only N is printed. */
+export function applyDebugFlags({ overrides }: CommandLine, io: Io): void {
+  const levelOf = (name: string): number =>
+    Number.parseInt(overrides.findLast(({ option }) => option === name)?.value ?? '0')
+  const sections: DebugSection[] = []
+  if (levelOf('debug_ms') > 0 || levelOf('debug_monc') > 0) sections.push('cephwire')
+  if (levelOf('debug_ms') >= FRAMES_DEBUG_LEVEL) sections.push('cephwire:frames')
+  setDebugOutput({ sections, write: line => void write(io.stderr, line).catch(() => undefined) })
+}
+
 type Overrides = MonClientOptions & { readonly signal: AbortSignal }
 
 /** Calls `open` with the options of a command line, which dial through the proxy if one is set. */
@@ -139,6 +153,7 @@ export async function dialCluster<T>(
   overrides: Overrides,
   open: (options: MonClientOptions) => Promise<T>
 ): Promise<T> {
+  applyDebugFlags(line, io)
   const options = { ...connectionOptions(line, io.env), ...overrides }
   const proxy = await proxyOf(
     line.flags,

@@ -50,7 +50,7 @@ describe('secrets used by a cephwire process', function () {
     )
     const flags = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', '--import', recorder]
     const child = spawn(process.execPath, [...flags, main, '--conf', conf, '--connect-timeout', '1', ...args], {
-      env: { ...process.env, CANARY_SECRETS: secrets, CANARY_HEAP: heap },
+      env: { ...process.env, NODE_DEBUG: 'cephwire*', CANARY_SECRETS: secrets, CANARY_HEAP: heap },
       stdio: ['ignore', 'pipe', 'pipe']
     })
     const output: Buffer[] = []
@@ -73,10 +73,13 @@ describe('secrets used by a cephwire process', function () {
     ['of doctor after a monitor drops the connection', ['doctor'], { dropAfterFrame: 4 }]
   ]
   for (const [what, args, faults = {}, key] of cases) {
-    it(`no key or session secret appears in the output ${what}`, async () => {
+    it(`no key or session secret appears in the output and the full debug log ${what}`, async () => {
       cluster.monitor('a').faults.set(faults)
       const ran = await run(args, key)
-      expect(ran.output.length).to.be.greaterThan(0)
+      expect(ran.output.toString())
+        .to.match(/^CEPHWIRE \d+: /m)
+        .and.match(/^CEPHWIRE:FRAMES \d+: /m)
+        .and.match(/^(?!CEPHWIRE)./m)
       expect(ran.secrets.length).to.be.greaterThan(0)
       expect(found(ran)).to.equal(0)
     })

@@ -18,6 +18,8 @@ export {
 export type { Clock } from './clock.js'
 export { forEachConcurrent, mapConcurrent, settleAll } from './concurrency.js'
 export { copyData, copyOptions, withDefaults } from './copy.js'
+export { formatFailure, formatOutcome, loggedChannel, setDebugOutput } from './debug-log.js'
+export type { DebugOutput, DebugSection } from './debug-log.js'
 export { argumentError, invalidType, invalidValue, outOfRange } from './errors.js'
 export { formatMode } from './file-mode.js'
 export { homeDirectory, hostErrnos, linuxErrno, programDataDirectory } from './host.js'

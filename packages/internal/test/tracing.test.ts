@@ -4,7 +4,7 @@ import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 
 describe('createTracer()', () => {
-  const trace = createTracer<{ oid: string }>('ceph:test')
+  const trace = createTracer<{ oid: string }>('ceph:test', ({ oid }) => oid)
 
   it("a tracer without subscribers does not create a trace context, and returns the request's own promise", () => {
     const promise = Promise.resolve(1)

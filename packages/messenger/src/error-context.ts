@@ -30,7 +30,7 @@ interface RecentFramesInit {
 export class RecentFrames {
   readonly #clock: Clock
   readonly #startedAt: number
-  readonly #tagName: (tag: number) => string
+  readonly tagName: (tag: number) => string
   readonly #capacity: number
   readonly #frames: RecentFrame[] = []
   readonly #last: Record<FrameDirection, RecentFrame | undefined> = { in: undefined, out: undefined }
@@ -38,7 +38,7 @@ export class RecentFrames {
   constructor({ clock, capacity, tagName: name = tagName }: RecentFramesInit) {
     this.#clock = clock
     this.#startedAt = clock.now()
-    this.#tagName = name
+    this.tagName = name
     this.#capacity = Math.max(1, capacity)
   }
 
@@ -81,7 +81,7 @@ export class RecentFrames {
       direction,
       at,
       tag: untagged === undefined ? tag : 0,
-      name: untagged ?? this.#tagName(tag),
+      name: untagged ?? this.tagName(tag),
       lengths: Object.freeze([...lengths]),
       ...message
     })

@@ -2,6 +2,7 @@ import { formatEntityAddr } from '@cephwire/codec'
 import { onAbort, systemClock, withDeadline } from '@cephwire/internal'
 import { Connection } from './connection.js'
 import { tagName } from './constants.js'
+import { publishDial } from './diagnostics.js'
 import { ConnectionFaultError } from './errors.js'
 import { ConnectionContext, RecentFrames } from './error-context.js'
 import { resolveLimits } from './limits.js'
@@ -47,7 +48,7 @@ export async function establish(
   })
   context.phase = phase
   const onTimeout = (): Error => new ConnectionFaultError(`Handshake timed out after ${timeout} ms`, context)
-  const wire = await withDeadline({ clock, timeout, onTimeout, signals: [signal] }, async (signal, restart) => {
+  const opening = withDeadline({ clock, timeout, onTimeout, signals: [signal] }, async (signal, restart) => {
     if (phase === 'CONNECTING') restartTimer = restart
     const transport = await open(context, signal)
     const stopWaiting = onAbort(signal, () => transport.destroy(signal.reason as Error))
@@ -64,5 +65,6 @@ export async function establish(
       restartTimer = undefined
     }
   })
-  return new Connection({ wire, clock, limits, keepalive2, session })
+  if (phase === 'CONNECTING') publishDial(context, opening)
+  return new Connection({ wire: await opening, clock, limits, keepalive2, session })
 }

@@ -19,7 +19,13 @@ export type { Clock } from './clock.js'
 export type { Keepalive2Options, Keepalive2Timing } from './keepalive.js'
 export { defaultMessengerLimits } from './limits.js'
 export type { MessengerLimits } from './limits.js'
-export type { CloseDiagnostics, ConnectDiagnostics, FrameDiagnostics } from './diagnostics.js'
+export type {
+  CloseDiagnostics,
+  ConnectDiagnostics,
+  DialDiagnostics,
+  DialErrorDiagnostics,
+  FrameDiagnostics
+} from './diagnostics.js'
 export {
   AuthRefusedError,
   BannerError,

@@ -62,8 +62,20 @@ describe('diagnostics', () => {
       `in ${Tag.Message}`,
       `out ${Tag.Message}`
     ])
-    expect(seen.at(-2)).to.deep.equal({ peer: 'v2:10.0.0.1:3300/0', tag: 17, lengths: [41, 3], direction: 'in' })
-    expect(seen.at(-1)).to.deep.equal({ peer: 'v2:10.0.0.1:3300/0', tag: 17, lengths: [41, 4, 0, 1], direction: 'out' })
+    expect(seen.at(-2)).to.deep.equal({
+      peer: 'v2:10.0.0.1:3300/0',
+      tag: 17,
+      name: 'MESSAGE',
+      lengths: [41, 3],
+      direction: 'in'
+    })
+    expect(seen.at(-1)).to.deep.equal({
+      peer: 'v2:10.0.0.1:3300/0',
+      tag: 17,
+      name: 'MESSAGE',
+      lengths: [41, 4, 0, 1],
+      direction: 'out'
+    })
   })
 
   it('publishes a diagnostics event for each msgr1 message after the handshake', async () => {
@@ -77,8 +89,8 @@ describe('diagnostics', () => {
       await connection.close()
     })
     expect(seen).to.deep.equal([
-      { peer: 'v1:10.0.0.1:6789/0', tag: 7, lengths: [3, 0, 0], direction: 'in' },
-      { peer: 'v1:10.0.0.1:6789/0', tag: 7, lengths: [4, 0, 0], direction: 'out' }
+      { peer: 'v1:10.0.0.1:6789/0', tag: 7, name: 'MSG', lengths: [3, 0, 0], direction: 'in' },
+      { peer: 'v1:10.0.0.1:6789/0', tag: 7, name: 'MSG', lengths: [4, 0, 0], direction: 'out' }
     ])
   })
 

@@ -1,4 +1,7 @@
-import { channel } from 'node:diagnostics_channel'
+import { formatEntityAddr } from '@cephwire/codec'
+import { createTracer, formatFailure, formatOutcome, loggedChannel } from '@cephwire/internal'
+import type { EntityAddr } from '@cephwire/codec'
+import type { Tracer } from '@cephwire/internal'
 import type { MonSubscribeItem } from '@cephwire/messages'
 import type { ConMode, Protocol, Message } from '@cephwire/messenger'
 
@@ -55,6 +58,8 @@ export interface RequestSentDiagnostics {
   readonly operation: string
   /** Number of this transmission, starting at 1. */
   readonly attempt: number
+  /** Name of the monitor or manager to which the request was last sent, such as `mon.a`; undefined if it was never sent. */
+  readonly peer: string | undefined
 }
 
 /** Message of the diagnostics channel `ceph:mon:request:end`: a request has settled. */
@@ -103,16 +108,82 @@ export interface MessageErrorDiagnostics {
   readonly error: unknown
 }
 
-const stateChannel = channel('ceph:mon:state')
-const huntChannel = channel('ceph:mon:hunt')
-const huntAttemptChannel = channel('ceph:mon:hunt:attempt')
-const requestSentChannel = channel('ceph:mon:request:sent')
-const requestEndChannel = channel('ceph:mon:request:end')
-const subscribeChannel = channel('ceph:mon:subscribe')
-const mapChannel = channel('ceph:mon:map')
-const ticketsChannel = channel('ceph:mon:tickets')
-const unknownMessageChannel = channel('ceph:mon:message:unknown')
-const messageErrorChannel = channel('ceph:mon:message:error')
+/** Message of the diagnostics channel `ceph:mon:daemon`: the client is about to dial a manager, an OSD or an MDS. */
+export interface DaemonDiagnostics {
+  /** Name of the daemon, such as `osd.3`. */
+  readonly name: string
+  readonly addr: string
+}
+
+/** Context of the tracing channel `ceph:mon:lookup`: one DNS query for the monitors. */
+interface LookupTrace {
+  readonly name: string
+  /** The addresses of a host name, or the SRV records of a service. */
+  readonly result?: readonly { readonly address?: string; readonly name?: string }[]
+}
+
+/** Returns the name under which the cluster knows a MonClient, and which its logs show too. */
+const nameOf = (client: { readonly globalId?: bigint }): string => `client.${client.globalId ?? 0}`
+
+function formatState(status: StateDiagnostics): string {
+  const client = nameOf(status.client)
+  if (status.state === 'have_session') return `${client} has a session with mon.${status.monitor} at ${status.addr}`
+  const why = status.cause === undefined ? '' : `: ${formatFailure(status.cause)}`
+  return `${client} ${status.state === 'closed' ? 'is closed' : 'has lost its monitor session'}${why}`
+}
+
+const formatRequest = ({ client, tid, operation, peer }: Omit<RequestSentDiagnostics, 'attempt'>): string =>
+  `${nameOf(client)} ${peer ?? 'unsent'} tid ${tid} ${operation}`
+
+const stateChannel = loggedChannel('ceph:mon:state', formatState)
+const huntChannel = loggedChannel(
+  'ceph:mon:hunt',
+  ({ addrs, interval }: HuntDiagnostics) =>
+    `hunting for a monitor among ${addrs.join(', ')} for ${Math.round(interval)} ms`
+)
+const huntAttemptChannel = loggedChannel(
+  'ceph:mon:hunt:attempt',
+  ({ addr, error }: HuntAttemptDiagnostics) => `${addr} gave no monitor session: ${formatFailure(error)}`
+)
+const requestSentChannel = loggedChannel(
+  'ceph:mon:request:sent',
+  (sent: RequestSentDiagnostics) => `${formatRequest(sent)}: sent, attempt ${sent.attempt}`
+)
+const requestEndChannel = loggedChannel(
+  'ceph:mon:request:end',
+  (end: RequestEndDiagnostics) => `${formatRequest(end)}: ${formatOutcome(end.error, end.millis)}`
+)
+const subscribeChannel = loggedChannel(
+  'ceph:mon:subscribe',
+  ({ what }: SubscribeDiagnostics) =>
+    `subscribing to ${Array.from(what, ([name, { start }]) => `${name} from ${start}`).join(', ')}`
+)
+const mapChannel = loggedChannel('ceph:mon:map', ({ name, version }: MapDiagnostics) =>
+  version === undefined ? `received ${name}` : `received ${name} ${version}`
+)
+const ticketsChannel = loggedChannel('ceph:mon:tickets', ({ error }: TicketsDiagnostics) =>
+  error === undefined ? 'tickets renewed' : `tickets not renewed: ${formatFailure(error)}`
+)
+const daemonChannel = loggedChannel('ceph:mon:daemon', ({ name, addr }: DaemonDiagnostics) => `${name} is at ${addr}`)
+const unknownMessageChannel = loggedChannel(
+  'ceph:mon:message:unknown',
+  ({ type, tid, bytes }: UnknownMessageDiagnostics) => `ignored a message of type ${type}, tid ${tid}, ${bytes} bytes`
+)
+// The error is left out, because that of a JSON parser quotes its input.
+const messageErrorChannel = loggedChannel(
+  'ceph:mon:message:error',
+  ({ type, tid }: MessageErrorDiagnostics) => `dropped a malformed message of type ${type}, tid ${tid}`
+)
+
+export const traceLookup: Tracer<LookupTrace> = createTracer('ceph:mon:lookup', ({ name, result }: LookupTrace) => {
+  const answers = result?.map(({ address, name }) => address ?? name)
+  return `DNS lookup of ${name}${answers === undefined ? '' : ` (${answers.join(', ')})`}`
+})
+
+export function publishDaemon(name: string, addr: EntityAddr): void {
+  if (daemonChannel.hasSubscribers)
+    daemonChannel.publish({ name, addr: formatEntityAddr(addr) } satisfies DaemonDiagnostics)
+}
 
 export function publishState(client: object, status: MonClientStatus): void {
   if (stateChannel.hasSubscribers) stateChannel.publish({ client, ...status } satisfies StateDiagnostics)
@@ -126,9 +197,15 @@ export function publishHuntAttempt(attempt: HuntAttemptDiagnostics): void {
   if (huntAttemptChannel.hasSubscribers) huntAttemptChannel.publish({ ...attempt })
 }
 
-export function publishRequestSent(client: object, tid: bigint, operation: string, attempt: number): void {
+export function publishRequestSent(
+  client: object,
+  tid: bigint,
+  operation: string,
+  attempt: number,
+  peer: string | undefined
+): void {
   if (!requestSentChannel.hasSubscribers) return
-  requestSentChannel.publish({ client, tid, operation, attempt } satisfies RequestSentDiagnostics)
+  requestSentChannel.publish({ client, tid, operation, attempt, peer } satisfies RequestSentDiagnostics)
 }
 
 /** Publishes on `ceph:mon:request:end`. `createMessage` is called only if the channel has a subscriber. */

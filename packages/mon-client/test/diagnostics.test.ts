@@ -85,13 +85,13 @@ describe('Diagnostics channels of MonClient', () => {
     expect(error).to.be.instanceOf(MonCommandError)
     const [get, fsid] = ['command config-key get', 'command fsid']
     expect(of('request:sent')).to.deep.equal([
-      { client: fake.client, tid: 1n, operation: get, attempt: 1 },
-      { client: fake.client, tid: 2n, operation: fsid, attempt: 1 },
-      { client: fake.client, tid: 1n, operation: get, attempt: 2 }
+      { client: fake.client, tid: 1n, operation: get, attempt: 1, peer: 'mon.b' },
+      { client: fake.client, tid: 2n, operation: fsid, attempt: 1, peer: 'mon.b' },
+      { client: fake.client, tid: 1n, operation: get, attempt: 2, peer: 'mon.c' }
     ])
     expect(of('request:end')).to.deep.equal([
-      { client: fake.client, tid: 2n, operation: fsid, error: undefined, millis: 250 },
-      { client: fake.client, tid: 1n, operation: get, error, millis: 250 }
+      { client: fake.client, tid: 2n, operation: fsid, peer: 'mon.b', error: undefined, millis: 250 },
+      { client: fake.client, tid: 1n, operation: get, peer: 'mon.c', error, millis: 250 }
     ])
   })
 

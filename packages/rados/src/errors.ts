@@ -1,6 +1,8 @@
 import { CephError, Errno, errnoName, errnoText } from '@cephwire/codec'
+import { PoolFlag } from '@cephwire/maps'
 import { FIRST_MISMATCH } from '@cephwire/messages/internal/osd-ops'
 import type { CephErrorCode, CephErrorOptions } from '@cephwire/codec'
+import type { PgPool } from '@cephwire/maps'
 
 /** The object that an error refers to. */
 export interface ObjectRef {
@@ -90,6 +92,13 @@ export function errorForResult(result: number, ref: ObjectRef): RadosError {
   return -result < FIRST_MISMATCH
     ? new RadosError(-result, ref)
     : new ExtentMismatchError(ref, -result - FIRST_MISMATCH)
+}
+
+/** Returns the error for ENOTSUP in an erasure-coded pool. The OSD does not say which of the pool's limits an op has hit. */
+export function erasureCodedError({ flags, stripeWidth }: PgPool, ref: ObjectRef): RadosError {
+  const appendOnly = `, and needs allow_ec_overwrites to overwrite, to truncate, or to append at an offset that is not a multiple of ${stripeWidth}`
+  const limits = `has no omap${(flags & PoolFlag.EC_OVERWRITES) === 0n ? appendOnly : ''}`
+  return new RadosError(Errno.ENOTSUP, ref, `${errnoText(Errno.ENOTSUP)}: the pool is erasure-coded, so it ${limits}`)
 }
 
 /** Reason why an op timed out. */

@@ -1,5 +1,7 @@
-import { createTracer } from '@cephwire/internal'
+import { errnoName } from '@cephwire/codec'
+import { createTracer, loggedChannel } from '@cephwire/internal'
 import type { Tracer } from '@cephwire/internal'
+import type { ObjectRef } from './errors.js'
 
 /** Context of the tracing channel `ceph:rados:op`. Only `result` contains data, xattrs or omap keys. */
 export interface RadosOpTrace {
@@ -22,4 +24,27 @@ export interface RadosOpTrace {
   readonly error?: unknown
 }
 
-export const traceOp: Tracer<RadosOpTrace> = createTracer<RadosOpTrace>('ceph:rados:op')
+export const traceOp: Tracer<RadosOpTrace> = createTracer<RadosOpTrace>(
+  'ceph:rados:op',
+  ({ operation, pool, oid }) => `rados ${operation} ${pool}/${oid}`
+)
+
+/** Message of the channel `ceph:rados:request`: an op was handed to the session with an OSD, or that OSD has replied. */
+interface OsdRequestDiagnostics {
+  readonly osd: number
+  readonly tid: bigint
+  readonly pool: string
+  readonly oid: string
+  /** Result code of the reply; undefined before it. */
+  readonly result: number | undefined
+}
+
+const requestChannel = loggedChannel('ceph:rados:request', ({ osd, tid, pool, oid, result }: OsdRequestDiagnostics) => {
+  const event = result === undefined ? 'submitted' : `reply ${result < 0 ? errnoName(result) : 'ok'}`
+  return `osd.${osd} tid ${tid} ${pool}/${oid}: ${event}`
+})
+
+export function publishRequest(osd: number, tid: bigint, { pool, oid }: ObjectRef, result?: number): void {
+  if (requestChannel.hasSubscribers)
+    requestChannel.publish({ osd, tid, pool, oid, result } satisfies OsdRequestDiagnostics)
+}

@@ -32,7 +32,10 @@ export interface RbdOpTrace {
   readonly error?: unknown
 }
 
-const trace = createTracer<RbdOpTrace>('ceph:rbd:op')
+const trace = createTracer<RbdOpTrace>(
+  'ceph:rbd:op',
+  ({ operation, pool, image }) => `rbd ${operation} ${image ?? pool}`
+)
 
 /** Returns the trace context for an API call on an image that has not been opened yet. */
 export function contextOf(client: Rados, operation: string, image: ParsedImage): RbdOpTrace {

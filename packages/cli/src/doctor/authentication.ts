@@ -1,6 +1,6 @@
 import { AuthMethod, AuthMethodRejectedError } from '@cephwire/auth'
 import { Errno, errnoName } from '@cephwire/codec'
-import { conModeName } from '@cephwire/messenger'
+import { ConMode, ConModeError, conModeName } from '@cephwire/messenger'
 import { failed, ok, skipped, warning, cipherName, errorCode, formatList, reason } from './check.js'
 import { TENTACLE } from './mon-status.js'
 import { isAuthenticated } from './probe.js'
@@ -199,8 +199,8 @@ function methodProblem({ method, allowedMethods }: AuthMethodRejectedError, name
 
 /** Checks that the client and the monitors negotiated a connection mode (crc or secure). */
 export function checkMode(probes: readonly Probe[], { msMode, credentials }: ClientIdentity): Check {
-  const refused = probes.find(({ error }) => errorCode(error) === 'ERR_CEPH_MSGR_CON_MODE')
-  if (refused !== undefined) return failed('connection-mode', modeProblem(reason(refused.error), msMode))
+  const refused = probes.map(({ error }) => error).find(error => error instanceof ConModeError)
+  if (refused !== undefined) return failed('connection-mode', modeProblem(refused, msMode))
   const missing = probes.find(({ error }) => errorCode(error) === 'ERR_CEPH_MSGR_FEATURES')
   if (missing !== undefined) {
     return failed('connection-mode', {
@@ -227,9 +227,10 @@ export function checkMode(probes: readonly Probe[], { msMode, credentials }: Cli
     : ok('connection-mode', formatList(modes))
 }
 
-function modeProblem(summary: string, msMode: MsMode): Problem {
-  const allowed = /The peer allows (\w+)/.exec(summary)?.[1]
-  const mode = allowed === 'secure' ? 'secure' : allowed === 'crc' ? 'crc' : 'prefer-secure'
+function modeProblem(error: ConModeError, msMode: MsMode): Problem {
+  const summary = reason(error)
+  const allowed = error.allowedModes?.[0]
+  const mode = allowed === ConMode.Secure ? 'secure' : allowed === ConMode.Crc ? 'crc' : 'prefer-secure'
   const option = mode === 'prefer-secure' ? 'secure crc' : mode
   return {
     problem: 'mode-rejected',

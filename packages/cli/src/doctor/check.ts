@@ -23,6 +23,7 @@ export type CheckName =
   | 'manager'
   | 'osds'
   | 'health'
+  | 'daemon-ports'
   | 'settings'
 
 export type CheckResult = 'ok' | 'warning' | 'failed' | 'skipped'
@@ -34,7 +35,7 @@ export type CheckResult = 'ok' | 'warning' | 'failed' | 'skipped'
 export interface Check {
   readonly check: CheckName
   /**
-   * Address of the monitor that a `cephwire doctor` result applies to. Set by checks that run against several monitors.
+   * Address of the monitor, or type of the daemons, that a result applies to. Set by checks that have several results.
    */
   readonly subject?: string
   readonly result: CheckResult

@@ -46,10 +46,10 @@ function details({ sources, msMode, fsid, authMethods }: ResolvedConfig): readon
   ]
 }
 
-function finding(error: ConfigErrorFields & { readonly line?: number | undefined }): Problem {
-  const { file, line, option } = error
+function finding(error: ConfigErrorFields & Partial<Pick<ConfigError, 'line' | 'reason'>>): Problem {
+  const { file, line, option, reason } = error
   const summary = configMessage(error)
-  if (summary.startsWith('No such configuration file')) {
+  if (reason === 'no-file') {
     return {
       problem: 'conf-missing',
       summary,
@@ -70,7 +70,7 @@ function finding(error: ConfigErrorFields & { readonly line?: number | undefined
       advice: [`Correct ${option === undefined ? 'it' : option} at the location shown above.`]
     }
   }
-  if (summary.includes('is in UTF-16')) return { problem: 'conf-malformed', summary, ...utf16Remedy(file) }
+  if (reason === 'utf-16') return { problem: 'conf-malformed', summary, ...utf16Remedy(file) }
   if (line === undefined) {
     return {
       problem: 'conf-unreadable',
@@ -112,16 +112,14 @@ async function checkSections(file: string | undefined): Promise<readonly Check[]
 
 /** Reports the files and values that the client passes over, as Ceph's client does. */
 function checkIgnored({ warnings }: ResolvedConfig): Check[] {
-  return warnings
-    .filter(summary => !summary.startsWith('The key is given'))
-    .map(summary =>
-      warning('configuration', {
-        problem: 'setting-ignored',
-        summary,
-        explanation: "Ceph's client ignores it too.",
-        advice: ['Correct it at the location shown above, or remove it.']
-      })
-    )
+  return warnings.map(summary =>
+    warning('configuration', {
+      problem: 'setting-ignored',
+      summary,
+      explanation: "Ceph's client ignores it too.",
+      advice: ['Correct it at the location shown above, or remove it.']
+    })
+  )
 }
 
 function checkKeyExposure({ config: given = {} }: MonClientOptions, { keySource, sources }: ResolvedConfig): Check[] {
@@ -134,20 +132,4 @@ function checkKeyExposure({ config: given = {} }: MonClientOptions, { keySource,
       advice: ['Store it in a file that only you can read, and pass that file:', '  cephwire --keyfile FILE …']
     })
   ]
-}
-
-/** Minimum Node version as `[major, minor]`. Must match `engines` in package.json. */
-const MIN_NODE_VERSION = [20, 19] as const
-
-/** Checks that a Node version, such as `20.19.0`, is supported. */
-export function checkNode(version: string): Check {
-  const [major = 0, minor = 0] = version.split('.').map(Number)
-  if (major > MIN_NODE_VERSION[0] || (major === MIN_NODE_VERSION[0] && minor >= MIN_NODE_VERSION[1]))
-    return ok('node', `Node ${version}`)
-  return failed('node', {
-    problem: 'old-node',
-    summary: `Node ${version}`,
-    explanation: `cephwire requires Node ${MIN_NODE_VERSION.join('.')} or later.`,
-    advice: ['Install a newer Node: https://nodejs.org/en/download']
-  })
 }

@@ -1,5 +1,5 @@
 import { parseAuthEntity } from '@cephwire/auth'
-import { connectionOptions } from '../client.js'
+import { applyDebugFlags, connectionOptions } from '../client.js'
 import { ExitCode, UsageError } from '../errors.js'
 import { openSink } from '../files.js'
 import { write } from '../io.js'
@@ -7,10 +7,10 @@ import { redactStrings } from '../redact.js'
 import { cut, escapeJson } from '../escape.js'
 import { withSpinner } from '../terminal/progress.js'
 import { wantsColour } from '../terminal/span.js'
-import { queryCluster, checkCaps } from './queries.js'
+import { queryCluster, checkCaps, MIN_STAGE_MS } from './queries.js'
 import { checkAuthentication, checkMode } from './authentication.js'
-import { failed, skipped } from './check.js'
-import { checkConfiguration, checkNode } from './configuration.js'
+import { failed, ok, skipped } from './check.js'
+import { checkConfiguration } from './configuration.js'
 import { checkManager, checkOsds, checkVersions } from './daemons.js'
 import { checkEncryption } from './encryption.js'
 import { checkClocks, checkHealth } from './health.js'
@@ -42,6 +42,7 @@ export async function doctorCommand(line: CommandLine, io: Io): Promise<number> 
   const { flags, args } = line
   const { format = 'plain' } = flags
   if (args.length > 1) throw new UsageError(`doctor: unexpected argument: ${args.slice(1).join(' ')}`)
+  applyDebugFlags(line, io)
   const checks = redactStrings(await withSpinner('probing the monitors', io, runChecks(line, io)))
   const json = (): string => `${escapeJson(JSON.stringify(checks, undefined, format === 'json' ? 0 : 4))}\n`
   // The format is cleared because the sink prefixes JSON output with an empty line, as `ceph` does.
@@ -76,8 +77,6 @@ const DNS_DEADLINE = 0.3
 const PROBES_DEADLINE = 0.6
 /** Deadline for probing monitors found only in the monmap, as a fraction of the time limit of `cephwire doctor`. */
 const MONMAP_PROBES_DEADLINE = 0.8
-/** Minimum time allowed for each stage of `cephwire doctor`, even if the total time budget is exhausted. */
-const MIN_STAGE_MS = 500
 /** Maximum number of monitor addresses that `cephwire doctor` probes. No real cluster has more. */
 const MAX_ADDRESSES = 1024
 
@@ -89,7 +88,7 @@ async function runChecks(line: CommandLine, { env, signal }: Pick<Io, 'env' | 's
   const { proxy, checks: proxyChecks, isInvalid } = await checkProxy(line.flags, env)
   const options = { ...connectionOptions(line, env), ...(proxy && { dial: proxy.dial }) }
   const { checks, config } = await checkConfiguration(options, options.env!)
-  const before = [checkNode(process.versions.node), ...checks]
+  const before = [ok('node', `Node ${process.versions.node}`), ...checks]
   if (config === undefined || isInvalid) return [...before, ...proxyChecks([])]
   const timeout = (options.connectTimeout ?? Math.min(config.connectTimeout, DEFAULT_TIMEOUT_MS)) || DEFAULT_TIMEOUT_MS
   const started = performance.now()
@@ -208,11 +207,20 @@ async function checkCluster(
     return { checks: skippedChecks }
   const entity = config.entity.name
   const outcome = await queryCluster(options, entity, timeout, signal)
-  if ('failure' in outcome) return { checks: [commandTimeout(outcome.failure), ...skippedChecks] }
-  const { results, session } = outcome
+  if ('failure' in outcome) return { checks: [connectFailure(outcome.failure), ...skippedChecks] }
+  const { results, session, ports } = outcome
   if ('failure' in results.quorumStatus)
     return { checks: [commandTimeout(results.quorumStatus.failure), ...skippedChecks], session }
-  return { checks: clusterChecks.flatMap(([, runChecks]) => runChecks(results, entity)), session }
+  return { checks: [...clusterChecks.flatMap(([, runChecks]) => runChecks(results, entity)), ...ports], session }
+}
+
+function connectFailure(failure: string): Check {
+  return failed('session', {
+    problem: 'connect-failed',
+    summary: cut(failure, 512),
+    explanation: 'A monitor has accepted the probe, but a client with the whole configuration cannot connect.',
+    advice: ['The debug log shows each step of that client:', '  cephwire --debug-ms 1 fsid']
+  })
 }
 
 function commandTimeout(failure: string): Check {

@@ -67,7 +67,7 @@ async function checkPermissions(file: string | undefined): Promise<readonly Chec
   ]
 }
 
-function finding(error: KeyringError | ConfigError, { entity, sources }: ResolvedConfig, file?: string): Problem {
+function finding(error: KeyringError | ConfigError, { entity }: ResolvedConfig, file?: string): Problem {
   const { name } = entity
   const summary = messageOf(error)
   const fetch = [
@@ -84,7 +84,7 @@ function finding(error: KeyringError | ConfigError, { entity, sources }: Resolve
       advice: ['To use another entity from this keyring, select it with -n.', ...fetch]
     }
   }
-  if (file === undefined && sources['key'] !== undefined && /^No keyring|does not exist/.test(summary)) {
+  if (error.reason === 'no-file') {
     return {
       problem: 'keyring-missing',
       summary,
@@ -92,7 +92,7 @@ function finding(error: KeyringError | ConfigError, { entity, sources }: Resolve
       advice: fetch
     }
   }
-  if (file !== undefined && summary.includes('is in UTF-16')) {
+  if (file !== undefined && error.reason === 'utf-16') {
     return { problem: 'keyring-malformed', summary, ...utf16Remedy(file) }
   }
   if (error instanceof ConfigError) {
@@ -106,7 +106,7 @@ function finding(error: KeyringError | ConfigError, { entity, sources }: Resolve
       ]
     }
   }
-  if (/Expected a (bare key|keyring) but found/.test(summary)) {
+  if (error.reason === 'wrong-kind') {
     return {
       problem: 'key-misplaced',
       summary,
@@ -114,7 +114,7 @@ function finding(error: KeyringError | ConfigError, { entity, sources }: Resolve
       advice: ['Use the matching flag: -k for a keyring, --keyfile for a bare key.']
     }
   }
-  const isKeyError = /^([^ ]+: )?(The key|A key|Key type|Invalid secret length|Unknown key)/.test(summary)
+  const isKeyError = error.reason === 'invalid-key'
   return {
     problem: isKeyError ? 'key-malformed' : 'keyring-malformed',
     summary,

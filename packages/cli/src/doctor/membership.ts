@@ -121,7 +121,7 @@ export function checkQuorum(probes: readonly Probe[], view: ClusterView): Check 
     if (outside.length === 0) return ok('quorum', inside)
     return failed('quorum', {
       problem: 'out-of-quorum',
-      summary: `${inside} are in quorum; ${formatList(outside.map(stateOf))}`,
+      summary: `${inside} ${quorum.length === 1 ? 'is' : 'are'} in quorum; ${formatList(outside.map(stateOf))}`,
       explanation:
         'The quorum still serves clients. A monitor that is up but out of quorum cannot reach its peers, or has clock skew.',
       advice: [

@@ -4,12 +4,16 @@ import { messageOf } from '../errors.js'
 import { fields, list } from '@cephwire/observe/json'
 import { cut } from '../escape.js'
 import { failed, ok, quoted, shellWord, skipped, warning } from './check.js'
+import { checkDaemonPorts } from './daemon-ports.js'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { Check } from './check.js'
 import type { EstablishedSession } from './encryption.js'
 
 /** Outcome of one monitor command. `denied` means EACCES: the entity lacks the caps for the command. */
 export type QueryResult = { readonly value: unknown } | { readonly denied: true } | { readonly failure: string }
+
+/** Minimum time allowed for each stage of `cephwire doctor`, even if the total time budget is exhausted. */
+export const MIN_STAGE_MS = 500
 
 const queries = {
   quorumStatus: { prefix: 'quorum_status' },
@@ -18,6 +22,7 @@ const queries = {
   versions: { prefix: 'versions' },
   mgrStat: { prefix: 'mgr stat' },
   osdStat: { prefix: 'osd stat' },
+  mdsVersions: { prefix: 'mds versions' },
   commands: { prefix: 'get_command_descriptions' }
 } as const
 
@@ -30,7 +35,7 @@ export type QueryResults = Readonly<Record<keyof typeof queries, QueryResult>> &
 /**
  * Opens a monitor session and concurrently sends the diagnostic commands of `cephwire doctor`, such as `quorum_status`.
  * @param timeout total time for connecting and for all commands, in milliseconds
- * @returns the replies and the session, or `{ failure }` with an error message if no session can be established
+ * @returns the replies, the session and the results of dialling the other daemons, or `{ failure }` with an error message if no session can be established
  * @throws the abort reason if `signal` is aborted
  */
 export async function queryCluster(
@@ -39,7 +44,12 @@ export async function queryCluster(
   timeout: number,
   signal: AbortSignal
 ): Promise<
-  { readonly results: QueryResults; readonly session: EstablishedSession | undefined } | { readonly failure: string }
+  | {
+      readonly results: QueryResults
+      readonly session: EstablishedSession | undefined
+      readonly ports: readonly Check[]
+    }
+  | { readonly failure: string }
 > {
   const started = performance.now()
   let client: MonClient
@@ -51,15 +61,29 @@ export async function queryCluster(
   }
   try {
     const session = client.session
-    const remainingMs = Math.max(1, timeout - (performance.now() - started))
+    const remainingMs = (): number => Math.max(1, timeout - (performance.now() - started))
     const isEncrypted = session?.conMode === ConMode.Secure
     const all = Object.entries({ ...queries, ...(isEncrypted && { entity: { prefix: 'auth get', entity } }) })
-    const results = await Promise.all(
-      all.map(async ([name, command]) => [name, await query(client, command, remainingMs)] as const)
+    const replies = await Promise.all(
+      all.map(async ([name, command]) => [name, await query(client, command, remainingMs())] as const)
     )
+    const results = Object.fromEntries(replies) as QueryResults
+    // Each of these commands needs the same caps as the map of its daemons.
+    const mayList = {
+      mgr: 'value' in results.quorumStatus,
+      mds: 'value' in results.mdsVersions,
+      osd: 'value' in results.osdStat
+    }
+    const ports = await checkDaemonPorts(client, {
+      mayList,
+      dial: options.dial,
+      timeout: Math.max(MIN_STAGE_MS, remainingMs() / 2),
+      signal
+    })
     signal.throwIfAborted()
     return {
-      results: Object.fromEntries(results) as QueryResults,
+      results,
+      ports,
       session: session && { ...session, config: client.config }
     }
   } finally {

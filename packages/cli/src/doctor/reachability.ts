@@ -1,4 +1,5 @@
 import { AuthMethodRejectedError } from '@cephwire/auth'
+import { BannerError, PeerMismatchError } from '@cephwire/messenger'
 import { errorCode, failed, ok, reason, shellWord, skipped, warning } from './check.js'
 import { monitorAt } from './probe.js'
 import { bastionAdvice, proxyErrorOf, unreachableThroughProxy } from './proxy.js'
@@ -173,12 +174,12 @@ function problemOf(probe: Probe, name = 'ID'): Problem {
       summary,
       explanation: 'The monitor sends no checksums, or the network corrupts its data.',
       advice: [
-        "If the monitor's ceph.conf turns checksums off, do the same in that of this client:",
+        "If the monitor's ceph.conf turns checksums off, turn them off in this client's ceph.conf too:",
         `  ${target.addr.type === 'legacy' ? 'ms_crc_header' : 'ms_crc_data'} = false`
       ]
     }
   }
-  if (/expected a mon/.test(summary)) {
+  if (error instanceof PeerMismatchError && error.peerType !== undefined) {
     return {
       problem: 'wrong-daemon-type',
       summary,
@@ -189,7 +190,10 @@ function problemOf(probe: Probe, name = 'ID'): Problem {
   if (isAddressMismatch(probe)) {
     return {
       problem: 'address-mismatch',
-      summary: /reached/.test(summary) ? summary : 'the monitor closes the connection on receiving the target address',
+      summary:
+        error instanceof PeerMismatchError
+          ? summary
+          : 'the monitor closes the connection on receiving the target address',
       explanation: "This is not the monitor's own address: it is a forwarded port, or belongs to another network.",
       advice: [...(probe.isProxied ? [] : bastionAdvice), 'Use the address from the monmap:', '  ceph mon dump']
     }
@@ -207,7 +211,7 @@ function problemOf(probe: Probe, name = 'ID'): Problem {
  * `v2:` address. Returns undefined if the connection failed for a different reason.
  */
 function wrongVersionProblem({ error, target }: Probe): Problem | undefined {
-  const speaks = /speaks (msgr[12])/.exec(reason(error))?.[1]
+  const speaks = error instanceof BannerError ? error.peerProtocol : undefined
   if (speaks === undefined) return undefined
   const { host, port } = target.addr
   const at = host.includes(':') ? `[${host}]` : host

@@ -1,5 +1,6 @@
 import { escapeLine } from '../escape.js'
-import { paint, span, widthOf } from '../terminal/span.js'
+import { paint, span } from '../terminal/span.js'
+import { wrap } from '../terminal/wrap.js'
 import { formatCount, formatList } from './check.js'
 import type { Style } from '../terminal/span.js'
 import type { Check, CheckResult } from './check.js'
@@ -58,21 +59,6 @@ function formatAdvice(text: string): readonly string[] {
 
 const indented = (line: string): string => ' '.repeat(INDENT) + line
 
-/** Word-wraps text to `width` columns. A word longer than `width` gets a line of its own. */
-function wrap(text: string, width: number): readonly string[] {
-  const lines: string[] = []
-  let line = ''
-  for (const word of text.split(' ')) {
-    if (line === '') line = word
-    else if (widthOf(line) + 1 + widthOf(word) <= width) line += ` ${word}`
-    else {
-      lines.push(line)
-      line = word
-    }
-  }
-  return [...lines, line]
-}
-
 /**
  * Returns the closing line of `cephwire doctor`, which states whether the cluster is usable and which problem to fix
  * first.
@@ -89,6 +75,7 @@ export function verdict(checks: readonly Check[]): string {
     ...(failures.length === 0 ? [] : [`${failures.length} failed`]),
     ...(warnings.length === 0 ? [] : [formatCount(warnings.length, 'warning')])
   ].join(' and ')
-  const usable = works ? 'The cluster is usable' : 'The cluster is not usable'
+  const isPartial = failures.some(({ check }) => check === 'daemon-ports')
+  const usable = `The cluster is ${!works ? 'not usable' : isPartial ? 'only partly usable' : 'usable'}`
   return `${usable}: ${numbers}. Start with ${first.check} (${escapeLine(first.problem!)}).`
 }

@@ -6,6 +6,9 @@ import type { Check } from './check.js'
 
 /** Options that select the ceph.conf and its sections. Ceph does not count them as settings. */
 const SELECTORS: readonly string[] = ['cluster', 'conf', 'id', 'name']
+/** Options that turn the debug log on if they are on the command line. */
+const DEBUG_FLAGS: readonly string[] = ['debug_ms', 'debug_monc']
+
 /** Pattern of an option name. Any other word before an equals sign in ceph.conf may be part of a secret. */
 const OPTION_NAME = /^[a-z0-9_]{1,80}$/
 
@@ -20,6 +23,7 @@ export async function checkSettings(options: CephOptions): Promise<readonly Chec
     .filter(name => OPTION_NAME.test(name) && !SELECTORS.includes(name))
     .flatMap(name => {
       const from = options.sourceOf(name)
+      if (from === 'options' && DEBUG_FLAGS.includes(name)) return []
       const remark = remarkOn(table.find(name), from === 'mon')
       return remark === undefined
         ? []

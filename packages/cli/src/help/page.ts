@@ -1,3 +1,4 @@
+import { wrap } from '../terminal/wrap.js'
 import { write } from '../io.js'
 import type { Io } from '../io.js'
 
@@ -79,15 +80,4 @@ function formatRow([term, description]: Row, termColumns: number, columns: numbe
   const lines = wrap(description, columns - indent)
   const indented = lines.map((line, i) => (i === 0 && sharesLine ? term : '').padEnd(indent) + line)
   return sharesLine ? indented : [term, ...indented]
-}
-
-/** Word-wraps text to a width. A command in double quotes stays on one line. */
-function wrap(text: string, columns: number): readonly string[] {
-  const lines: string[] = []
-  for (const word of text.match(/(?:"[^"]*"|\S)+/g) ?? []) {
-    const last = lines.at(-1)
-    if (last === undefined || last.length + 1 + word.length > columns) lines.push(word)
-    else lines[lines.length - 1] = `${last} ${word}`
-  }
-  return lines
 }

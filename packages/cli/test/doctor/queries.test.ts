@@ -207,6 +207,7 @@ function all(reply: QueryResult): Parameters<typeof checkCaps>[0] {
     versions: reply,
     mgrStat: reply,
     osdStat: reply,
+    mdsVersions: reply,
     commands: reply,
     entity: reply
   }

@@ -1,6 +1,5 @@
 import { expect } from 'chai'
 import { failed, ok, skipped, warning } from '../../src/doctor/check.js'
-import { checkNode } from '../../src/doctor/configuration.js'
 import { formatChecks, verdict } from '../../src/doctor/report.js'
 
 const finding = {
@@ -49,14 +48,5 @@ describe('cephwire doctor: report', () => {
     )
     expect(verdict([down, wrong])).to.equal('The cluster is not usable: 2 failed. Start with quorum (no-quorum).')
     expect(verdict([skipped('caps', 'none')])).to.equal('No problems found, but the cluster did not reply.')
-  })
-
-  it('`cephwire doctor` fails on Node versions before 20.19', () => {
-    for (const version of ['20.19.0', '20.20.2', '22.0.0', '24.1.0']) {
-      expect(checkNode(version)).to.deep.equal({ check: 'node', result: 'ok', summary: `Node ${version}` })
-    }
-    for (const version of ['18.20.4', '20.18.9']) {
-      expect(checkNode(version)).to.include({ result: 'failed', problem: 'old-node' })
-    }
   })
 })

@@ -70,7 +70,7 @@ describe("Ceph's settings on the command line of cephwire", () => {
     )
     const database = { rbd_qos_iops_limit: '100', client_mount_timeout: '5' }
     for (const [name, value] of Object.entries(database)) cluster.state.config.set('client', name, value)
-    const { checks } = await diagnose(['-c', conf, '--debug-ms', '1']).finally(() => {
+    const { checks } = await diagnose(['-c', conf, '--debug-auth', '1', '--debug-ms', '0']).finally(() => {
       for (const name of Object.keys(database)) cluster.state.config.remove('client', name)
     })
     expect(checks.at(-1)).to.deep.equal({
@@ -81,7 +81,7 @@ describe("Ceph's settings on the command line of cephwire", () => {
         `client_fss (${conf}:6 [global]): no effect. Ceph 16 to 20 has no option of this name.`,
         "client_mount_timeout (the monitors' database): no effect there. Set it in ceph.conf.",
         `client_snapdir (${conf}:7 [global]): fs refuses some values. Any name but .snap.`,
-        'debug_ms (the command line): no effect. There is no log, admin socket or performance counter. Use diagnostics channels.',
+        'debug_auth (the command line): no effect. There is no log file, admin socket or performance counter. For a debug log, set NODE_DEBUG=cephwire.',
         `rbd_cache (${conf}:4 [global]): no effect. There is no cache: a write resolves when the OSDs have it.`,
         "rbd_qos_iops_limit (the monitors' database): no effect. I/O is not rate limited."
       ]

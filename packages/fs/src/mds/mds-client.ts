@@ -11,6 +11,7 @@ import { setTimer, timers } from '@cephwire/internal'
 import { Fifo } from '@cephwire/internal/tasks'
 import * as wire from '@cephwire/messages/internal/mds'
 import { CephFsError, hasCode } from '../core/errors.js'
+import { publishRequest } from '../core/tracing.js'
 import { RankHints } from './rank-hints.js'
 import { decodeReply } from './reply.js'
 import { RequestThrottle } from './request-throttle.js'
@@ -178,6 +179,7 @@ export class MdsClient {
     request.attempts++
     request.session = session
     session.send(message)
+    publishRequest(session.daemon.name, request.tid, request.spec.op)
   }
 
   /** Sends the requests that wait for a stopping rank to the root's rank, which forwards them until their inodes have moved. */
@@ -206,6 +208,7 @@ export class MdsClient {
     const known = this.#requests.get(tid)
     const request = known?.session === session ? known : undefined
     const { op, result, safe } = message
+    publishRequest(session.daemon.name, tid, op, result)
     const isOpen = op === MdsOp.Open || op === MdsOp.Create
     // The MDS turns a repeated change into a lookup.
     if (request !== undefined && op !== request.spec.op && (!isChange(request) || request.attempts === 1)) {

@@ -7,6 +7,7 @@
 */
 import { nextTurn, setTimer } from '@cephwire/internal'
 import { MdsState, mdsStateName } from '@cephwire/maps'
+import { publishMdsMap } from '../core/tracing.js'
 import { Session } from './session.js'
 import type { MdsInfo, MdsMap } from '@cephwire/maps'
 import type { TimeoutCause } from '../core/errors.js'
@@ -54,6 +55,7 @@ export class Ranks {
   constructor(host: RanksHost, map: MdsMap) {
     this.#host = host
     this.map = map
+    publishMdsMap(map)
     this.#sessionHost = {
       ...host,
       sessionTimeout: () => Math.max(1, this.map.sessionTimeout) * 1000,
@@ -143,7 +145,10 @@ export class Ranks {
 
   /** Ends, starts and closes sessions as the mdsmap and the state of the client require. */
   update(map = this.map): void {
-    if (map.epoch !== this.map.epoch) this.#rejected.clear()
+    if (map.epoch !== this.map.epoch) {
+      this.#rejected.clear()
+      publishMdsMap(map)
+    }
     this.map = map
     if (this.#isStopped) return
     for (const [rank, session] of [...this.#sessions]) {

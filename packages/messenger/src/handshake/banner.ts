@@ -44,7 +44,11 @@ export function encodeBanner(banner: Banner): Uint8Array {
  */
 export function checkBannerHead(head: Uint8Array, maxBytes: number, context: ErrorContext): number | undefined {
   const differs = PREFIX.findIndex((byte, i) => i < head.length && head[i] !== byte)
-  if (differs >= 0) throw new BannerError(`The peer does not speak msgr2${protocolHint(head)}`, context)
+  if (differs >= 0) {
+    const error = new BannerError(`The peer does not speak msgr2${protocolHint(head)}`, context)
+    if (isMsgr1(head)) error.peerProtocol = 'msgr1'
+    throw error
+  }
   if (head.length < BANNER_HEAD_BYTES) return undefined
   const { length } = bannerHeadCodec.decodeAt(head)
   if (length > maxBytes) throw new FrameTooLargeError('Banner', length, maxBytes, context)
@@ -57,10 +61,12 @@ export function decodeBannerPayload(payload: Uint8Array): Banner {
   return bannerPayloadCodec.decodeAt(payload)
 }
 
+const isMsgr1 = (head: Uint8Array): boolean => new TextDecoder('latin1').decode(head).startsWith('ceph v0')
+
 /** Returns an error hint that names the protocol suggested by the peer's first bytes. */
 function protocolHint(head: Uint8Array): string {
   const text = new TextDecoder('latin1').decode(head)
-  if (text.startsWith('ceph v0')) {
+  if (isMsgr1(head)) {
     return ': it speaks msgr1, use its v1 address (usually port 6789), or legacy for the option msMode'
   }
   if (text.startsWith('HTTP/')) return ': this looks like HTTP'

@@ -110,9 +110,7 @@ export function readCredentials(config: CredentialsConfig): Credentials {
   }
 }
 
-class NoKeyringError extends KeyringError {}
-
-const isNoKeyringError = (error: unknown): boolean => error instanceof NoKeyringError
+const isNoKeyringError = (error: unknown): boolean => error instanceof KeyringError && error.reason === 'no-file'
 
 function loadKey({ keySource }: Pick<ResolvedConfig, 'keySource'>, entity: AuthEntity): CryptoKey {
   switch (keySource.kind) {
@@ -151,9 +149,10 @@ function keyFromKeyrings(paths: readonly string[], entity: AuthEntity): CryptoKe
     }
   }
   if (accessError !== undefined) throw accessError
-  throw new NoKeyringError(
+  throw new KeyringError(
     `No keyring for ${formatAuthEntity(entity)}, looked for ${paths.join(', ')}: specify a keyring path or a key. ` +
-      'For a cluster without cephx, set auth_client_required = none'
+      'For a cluster without cephx, set auth_client_required = none',
+    { reason: 'no-file' }
   )
 }
 

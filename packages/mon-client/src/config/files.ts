@@ -65,7 +65,8 @@ export function findCephConf(
     }
   }
   const missing = `No such configuration file: ${tried.join(', ')} (given by ${source!})`
-  if (isRequired) throw denied ?? new ConfigError(missing, tried.length === 1 ? { file: tried[0]! } : {})
+  if (isRequired)
+    throw denied ?? new ConfigError(missing, { file: tried.length === 1 ? tried[0] : undefined, reason: 'no-file' })
   if (source !== undefined && denied === undefined) warnings.push(missing)
   return { conf: undefined, tried, denied }
 }
@@ -124,7 +125,11 @@ export function readSmallFile(path: string, options: SmallFileOptions): Uint8Arr
     return withoutByteOrderMark(readAll(file, path, options), path, options)
   } catch (error) {
     if (error instanceof ConfigError) throw error
-    throw new ConfigError(`Cannot read the ${options.kind}: ${reason(error)}`, { file: path, cause: error })
+    throw new ConfigError(`Cannot read the ${options.kind}: ${reason(error)}`, {
+      file: path,
+      cause: error,
+      reason: (error as NodeJS.ErrnoException).code === 'ENOENT' ? 'no-file' : undefined
+    })
   } finally {
     if (file !== undefined) closeSync(file)
   }
@@ -161,7 +166,10 @@ function withoutByteOrderMark(bytes: Uint8Array, path: string, { kind }: SmallFi
   const startsWith = (...mark: number[]): boolean => mark.every((byte, i) => bytes[i] === byte)
   if (startsWith(0xff, 0xfe) || startsWith(0xfe, 0xff)) {
     bytes.fill(0)
-    throw new ConfigError(`The ${kind} is in UTF-16, as Windows PowerShell writes it: save it as UTF-8`, { file: path })
+    throw new ConfigError(`The ${kind} is in UTF-16, as Windows PowerShell writes it: save it as UTF-8`, {
+      file: path,
+      reason: 'utf-16'
+    })
   }
   return startsWith(0xef, 0xbb, 0xbf) ? bytes.subarray(3) : bytes
 }
@@ -181,7 +189,7 @@ function reason(error: unknown): string {
 
 /** Returns whether an error was caused by a file that does not exist (ENOENT). */
 export function isMissing(error: unknown): boolean {
-  return error instanceof ConfigError && (error.cause as NodeJS.ErrnoException | undefined)?.code === 'ENOENT'
+  return error instanceof ConfigError && error.reason === 'no-file'
 }
 
 /** Returns whether an error was caused by a file that is missing or inaccessible to this user. */

@@ -1,6 +1,7 @@
 import { forEachConcurrent, raceSignal } from '@cephwire/internal'
 import { formatEntityAddr } from '@cephwire/codec'
 import { isError } from '@cephwire/codec/internal'
+import { traceLookup } from '../diagnostics.js'
 import { DnsError } from '../errors.js'
 import type { EntityAddr, EntityAddrvec } from '@cephwire/codec'
 
@@ -135,7 +136,10 @@ export const noAnswerError = (name: string): DnsError =>
 
 async function resolveName(name: string, lookup: Lookup, signal?: AbortSignal): Promise<LookupResult> {
   try {
-    const found = await raceSignal(lookup(name), signal)
+    const found = await traceLookup(
+      () => ({ name }),
+      () => raceSignal(lookup(name), signal)
+    )
     if (found.length > 0) return { hosts: found.map(({ address }) => address) }
     return { hosts: [], error: dnsError(name, undefined) }
   } catch (error) {

@@ -127,7 +127,7 @@ const none: Readonly<Record<string, Rows>> = {
     [
       `debug_* log_* err_to_* clog_* admin_socket admin_socket_mode perf throttler_perf_counter mempool_debug lockdep*
        auth_debug event_tracing jaeger_* ms_dump_*`,
-      'There is no log, admin socket or performance counter. Use diagnostics channels.'
+      'There is no log file, admin socket or performance counter. For a debug log, set `NODE_DEBUG=cephwire`.'
     ],
     [
       `chdir daemonize pid_file setuser* setgroup set_keepcaps crash_dir fatal_signal_handlers ceph_assert_supresssions thp

@@ -3,6 +3,7 @@ import { hostname } from 'node:os'
 import { copyData, copyOptions, raceSignal } from '@cephwire/internal'
 import { CephError, parseEntityAddr } from '@cephwire/codec'
 import { checkCall } from '../call-options.js'
+import { traceLookup } from '../diagnostics.js'
 import { ConfigError, DnsError, invalidArgument } from '../errors.js'
 import { parseMonHost, resolveMonHost } from './mon-host.js'
 import { NamedMonitors, noAnswerError, resolveNames } from './monitors.js'
@@ -241,8 +242,12 @@ async function findRecords({ service, domain }: DnsSrvName, options: DnsSrvOptio
   for (const name of names) {
     options.onProgress?.({ monitors: [], errors: [noAnswerError(name)] })
     try {
+      const records = await traceLookup(
+        () => ({ name }),
+        () => raceSignal(resolve(name), signal)
+      )
       // The target "." says that the service is not there (RFC 2782); Node gives it as ''.
-      const found = (await raceSignal(resolve(name), signal)).filter(({ name }) => name !== '' && name !== '.')
+      const found = records.filter(({ name }) => name !== '' && name !== '.')
       if (found.length > 0) return found.toSorted(byPriority)
     } catch (error) {
       signal?.throwIfAborted()

@@ -8,6 +8,7 @@ import {
 } from '@cephwire/auth'
 import { entityTypeName, formatEntityAddrvec } from '@cephwire/codec'
 import { connect, MessengerError, SessionResetError } from '@cephwire/messenger'
+import { publishDaemon } from '../diagnostics.js'
 import { ConfigError, sanitize } from '../errors.js'
 import { commonInit, conModesFor, withFreshNonce, withOverrides } from '../session/mon-connection.js'
 import { addrFor } from '../session/targets.js'
@@ -256,6 +257,7 @@ export async function connectToDaemon(
     const advice = msMode === 'legacy' && daemon.addrs.length > 0 ? ': select a msgr2 mode, such as prefer-crc' : ''
     throw new ConfigError(`${daemon.name} has ${found}, which mode ${msMode} cannot use${advice}`, { option })
   }
+  publishDaemon(daemon.name, addr)
   const { entity } = init.credentials
   return connect({
     ...commonInit(withOverrides(init, options), signal),

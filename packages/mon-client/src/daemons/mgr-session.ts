@@ -123,7 +123,7 @@ class MgrSession {
 
   async #runSession(connection: Connection): Promise<never> {
     this.#connection = connection
-    this.#requests.sessionOpened()
+    this.#requests.sessionOpened(this.#progress.daemon)
     const messages = connection[Symbol.asyncIterator]()
     // A `for await` loop would retain the last reply, which can be a gigabyte, for as long as the connection is idle.
     for (;;) await this.#receive(messages)

@@ -29,7 +29,10 @@ export interface CommandTrace {
   readonly error?: unknown
 }
 
-const trace = createTracer<CommandTrace>('ceph:mon:command')
+const trace = createTracer<CommandTrace>(
+  'ceph:mon:command',
+  ({ operation, target }) => `command "${operation}" to ${target}`
+)
 
 /**
  * Runs a command and publishes it on the tracing channel.

@@ -50,6 +50,8 @@ export interface PendingRequest {
   sentAt: number | undefined
   /** Number of transmissions on all sessions. */
   attempts: number
+  /** Name of the daemon that got the last transmission. */
+  peer: string | undefined
 }
 
 /** Returns whether a request that changes the cluster has been sent at least once. */

@@ -20,6 +20,7 @@
   the exceptions. A resent op keeps its tid, so the OSD detects the duplicate and repeats its reply without executing it again.
 */
 import { Errno } from '@cephwire/codec'
+import { PoolType } from '@cephwire/maps'
 import { MWatchNotify } from '@cephwire/messages'
 import { OsdFlag } from '@cephwire/messages/internal/osd-ops'
 import { onAbort, PendingMap, releaseBuffer, timers } from '@cephwire/internal'
@@ -29,12 +30,14 @@ import {
   blocklistedError,
   closedError,
   clusterResetError,
+  erasureCodedError,
   errorForResult,
   PoolDeletedError,
   RadosError
 } from '../errors.js'
 import { settingsOf } from '../settings.js'
 import { inputBytes, outputBytes } from '../steps/step.js'
+import { publishRequest } from '../tracing.js'
 import { isBlocklisted } from './blocklist.js'
 import * as fullPool from './full-pool.js'
 import { HELD, HeldOps } from './held-ops.js'
@@ -269,6 +272,7 @@ export class Objecter {
     op.target = target
     op.session = session
     this.#lingerOps.register(op.request, target, session)
+    publishRequest(target.osd, op.tid, op.request.ref)
     // The session calls #encode() and sends the message once it is connected, and passes the reply to #handleReply().
     session.add(op)
   }
@@ -292,14 +296,22 @@ export class Objecter {
     const op = this.#ops.get(tid)
     // Replies to earlier attempts are ignored, also while the next attempt is queued, so that ops complete in order.
     if (op === undefined || op.state === 'queued' || reply.retryAttempt !== op.attempts - 1) return
+    if (op.target !== undefined) publishRequest(op.target.osd, tid, op.request.ref, reply.result)
     if (reply.redirect !== undefined) return this.#redirect(op, reply.redirect)
     if (reply.result >= 0) return this.#complete(op, reply, data)
     // A replica that cannot serve a read returns EAGAIN: retry on the primary.
     if (reply.result === -Errno.EAGAIN && op.wasSentToReplica) return this.#resubmit(op, { chooseReplica: undefined })
-    if (reply.result !== -EBLOCKLISTED) return this.#fail(op, errorForResult(reply.result, op.request.ref))
+    if (reply.result !== -EBLOCKLISTED) return this.#fail(op, this.#refusalOf(op, reply.result))
     // The client is fenced. This attempt was not executed, but an earlier one may have been: OSDs check the blocklist first.
     op.attempts--
     this.#fence()
+  }
+
+  /** Returns the error for the negative result of an op. */
+  #refusalOf({ request: { ref, locator } }: Op, result: number): RadosError {
+    const pool = this.osdmap.newest?.pools.get(locator.pool)
+    if (result === -Errno.ENOTSUP && pool?.type === PoolType.Erasure) return erasureCodedError(pool, ref)
+    return errorForResult(result, ref)
   }
 
   /** Decodes a successful reply, and resolves the op. */

@@ -247,6 +247,19 @@ for (const release of releasesUnderTest()) {
       for (let i = 0; i < 20; i++) expect(await collect(coded.list())).to.have.lengthOf(1)
     })
 
+    it('an erasure-coded pool refuses an unaligned append, an overwrite, a truncation and omap with an error that says why', async () => {
+      const coded = await rados!.openPool('coded')
+      const calls = [
+        coded.append('large', 'x'),
+        coded.write('large', 'x'),
+        coded.truncate('large', 1),
+        coded.setOmap('large', [['a', 'b']])
+      ]
+      for (const { message } of await Promise.all(calls.map(call => rejection(call)))) {
+        expect(message).to.match(/^ENOTSUP: .* erasure-coded.* allow_ec_overwrites .* 24576/)
+      }
+    })
+
     it('in an erasure-coded pool, a write stream resumes at the end, and a refused striped truncate() keeps the data', async () => {
       const coded = await rados!.openPool('coded')
       const start = 8 * coded.alignment
