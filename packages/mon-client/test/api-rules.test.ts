@@ -147,6 +147,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       loadOptionTable: plain(({ loadOptionTable }) => loadOptionTable()),
       parseCephConf: plain(({ parseCephConf }) => parseCephConf('[global]\n', 'ceph.conf')),
       parseCephJson: plain(({ parseCephJson }) => parseCephJson('{}')),
+      addrFor: plain(({ addrFor }) => addrFor([], 'secure')),
       splitCephArgs: plain(({ splitCephArgs }) => splitCephArgs('--id a')),
       connectToMds: { exempt: 'it is tested as a member of MonClient' },
       getOsdMapEpochInBackground: { exempt: 'only the objecter calls it, with fixed options' },
