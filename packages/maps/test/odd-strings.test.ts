@@ -31,7 +31,8 @@ describe('strings that are not UTF-8', () => {
     }
     const { kept, broken } = tryOddStrings(kit, decodeSamples, [maps.fsMapUserCodec, healthMuteCodec])
     expect(broken).to.deep.equal([])
-    expect(kept).to.include.members(['pool_name', 'application_metadata', 'cluster_name', 'task_status', 'see_also'])
+    for (const name of ['pool_name', 'application_metadata', 'cluster_name', 'task_status', 'see_also'])
+      expect(kept).to.include(name)
   })
 
   for (const [name, codec, original] of vectors) {

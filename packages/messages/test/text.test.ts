@@ -23,7 +23,7 @@ describe('Invalid UTF-8 in messages', () => {
       for (const { codec, front } of samples) codec.decode(new Reader(fromHex(front)))
     }, [...mdsMessageCodecs, inodeStatCodec, readdirReplyCodec])
     expect(broken).to.deep.equal([])
-    expect(kept).to.include.members(['config', 'msg', 'id', 'daemon_metadata', 'normalization', 'oid'])
+    for (const name of ['config', 'msg', 'id', 'daemon_metadata', 'normalization', 'oid']) expect(kept).to.include(name)
   })
 })
 

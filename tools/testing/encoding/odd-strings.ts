@@ -71,9 +71,12 @@ export function tryOddStrings(
   const sampleFields = new Map<unknown, unknown>()
   const path: string[] = []
 
-  /** Returns a Reader that makes its input up. A field without a string keeps the value of a sample, since zeros may be invalid. */
+  /** Returns a Reader that makes its input up. A struct without a string keeps the value of a sample, since zeros may be invalid. */
   function inventor(): object {
     const r = new Reader(new Uint8Array(0x10000))
+    // A field that reads while bytes remain gets one element.
+    let hasElement = false
+    Object.defineProperty(r, 'remaining', { get: () => (hasElement ? 0 : 1) })
     const run = (decode: unknown, ...args: unknown[]): unknown =>
       (decode as (...args: unknown[]) => unknown)(r, ...args)
     const readOdd = (method: string) => (): string => {
@@ -86,6 +89,8 @@ export function tryOddStrings(
       count: () => 1,
       // The kind of an inode's optional metadata is 1 for the charmap.
       u64: () => 1n,
+      // The opaque pool_stat_t of a message must begin with a struct_v of at least 5.
+      u8: () => (path.at(-1) === 'pool_stats' ? 5 : 0),
       rest: () => new Uint8Array(0),
       optional: run,
       nested: run,
@@ -94,14 +99,16 @@ export function tryOddStrings(
         const stringsBefore = kept.length
         const takesSample = (): boolean => kept.length === stringsBefore && sampleFields.has(decode)
         path.push(name)
+        hasElement = false
         try {
           const value = run(decode, struct)
-          return takesSample() ? sampleFields.get(decode) : value
+          return typeof value === 'object' && takesSample() ? sampleFields.get(decode) : value
         } catch (error) {
           if (takesSample()) return sampleFields.get(decode)
           throw error
         } finally {
           path.pop()
+          hasElement = true
         }
       }
     })

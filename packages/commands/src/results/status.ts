@@ -22,6 +22,9 @@ export interface Status {
     max?: number
     by_rank: { filesystem_id: number; rank: number; name: string; status: string; gid: number }[]
     'up:standby': number
+    /** Numbers of failed and of damaged ranks. Absent if they are 0. */
+    failed?: number
+    damaged?: number
     /** Birth time of this fsmap epoch. Present since Tentacle. */
     btime?: string
   }
