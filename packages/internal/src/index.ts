@@ -31,6 +31,7 @@ export {
   readEncodingOptions,
   readOptions,
   refuseOtherCopy,
+  requireOptions,
   wrongOption
 } from './options.js'
 export type { OptionKind, OptionKinds, WrongOption } from './options.js'

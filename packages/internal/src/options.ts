@@ -19,7 +19,11 @@ export type OptionKind =
   | 'size'
   | 'function'
   | 'object'
+  /** An array of non-negative integers, such as the members of a numeric enum. */
+  | 'numbers'
   | 'signal'
+  /** Anything with a method `now()`, such as a Clock or `Date`. */
+  | 'clock'
   /** One of Buffer's encodings, or null for bytes. */
   | 'encoding'
   /** Any value. The code that uses the option validates it. */
@@ -55,6 +59,15 @@ export function checkOptions(options: unknown, kinds: Kinds, method: string): vo
   if (options === undefined) return
   const wrong = wrongOption(options, kinds)
   if (wrong !== undefined) throw optionError(method, wrong)
+}
+
+/**
+ * Validates that the options without a default are given.
+ * @throws TypeError if one of `names` is undefined
+ */
+export function requireOptions<T>(options: T, names: readonly (keyof T & string)[], method: string): void {
+  const option = names.find(name => options?.[name] === undefined)
+  if (option !== undefined) throw optionError(method, { option, message: 'required', code: 'ERR_INVALID_ARG_TYPE' })
 }
 
 /**
@@ -182,7 +195,9 @@ const expected = {
   encoding: "an encoding such as 'utf8'",
   function: 'a function',
   object: 'an object',
+  numbers: 'an array of whole numbers',
   signal: 'an AbortSignal',
+  clock: 'a clock with a method now()',
   any: 'anything'
 } as const
 
@@ -191,6 +206,8 @@ function matchesKind(kind: PlainKind, value: unknown): boolean {
   if (kind === 'number') return Number.isFinite(value) && (value as number) >= 0
   if (kind === 'integer') return (typeof value === 'bigint' || Number.isSafeInteger(value)) && (value as bigint) >= 0n
   if (kind === 'size') return Number.isSafeInteger(value) && (value as number) >= 0
+  if (kind === 'numbers') return Array.isArray(value) && value.every(item => matchesKind('size', item))
+  if (kind === 'clock') return typeof (value as { readonly now?: unknown } | null)?.now === 'function'
   if (kind === 'encoding') return value === null || (typeof value === 'string' && Buffer.isEncoding(value))
   // A signal from another realm or from a polyfill is not an instance of the global AbortSignal.
   if (kind === 'signal') return typeof (value as Partial<AbortSignal> | null)?.throwIfAborted === 'function'

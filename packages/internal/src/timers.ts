@@ -2,9 +2,10 @@
   The real timers, which the fake timers of a test runner do not replace
 
   A client talks to real sockets, and outlives a test. A fake timer would never fire, or be dropped when the test ends, and the
-  client would stop sending or lose its timeouts for good. The functions are therefore captured when this module loads.
+  client would stop sending or lose its timeouts for good. The functions are therefore captured when this module loads, or, if
+  they are fake at that time, at their first use after the real ones are back.
 */
-import { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } from 'node:timers'
+import nodeTimers, { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } from 'node:timers'
 
 /** Node's functions for scheduling and monotonic time. */
 export interface Timers {
@@ -21,14 +22,35 @@ export interface Timers {
 /** Returns whether a function is from @sinonjs/fake-timers, which Jest can install before any module loads. */
 const isFake = (method: 'nextTick' | 'hrtime'): boolean => 'clock' in process[method]
 
-function captureTimers(): Timers {
+type Schedulers = Omit<Timers, 'nextTick' | 'queueMicrotask' | 'hrtime'>
+
+/** Returns whether none of the functions is from @sinonjs/fake-timers, or from node:test, whose fakes have other names. */
+const areReal = (functions: Schedulers): boolean =>
+  (['setTimeout', 'setInterval', 'setImmediate'] as const).every(
+    name => functions[name].name === name && !('clock' in functions[name])
+  )
+
+function captureSchedulers(): Schedulers {
+  let captured: Schedulers = { setTimeout, clearTimeout, setInterval, clearInterval, setImmediate }
+  if (areReal(captured)) return captured
+  const current = (): Schedulers => {
+    if (!areReal(captured)) captured = { ...nodeTimers }
+    return captured
+  }
   return {
-    setTimeout,
-    clearTimeout,
-    setInterval,
-    clearInterval,
-    setImmediate,
-    nextTick: isFake('nextTick') ? setImmediate : process.nextTick.bind(process),
+    setTimeout: (callback, millis) => current().setTimeout(callback, millis),
+    clearTimeout: timer => current().clearTimeout(timer),
+    setInterval: (callback, millis) => current().setInterval(callback, millis),
+    clearInterval: timer => current().clearInterval(timer),
+    setImmediate: callback => current().setImmediate(callback)
+  }
+}
+
+function captureTimers(): Timers {
+  const schedulers = captureSchedulers()
+  return {
+    ...schedulers,
+    nextTick: isFake('nextTick') ? schedulers.setImmediate : process.nextTick.bind(process),
     queueMicrotask: callback => void Promise.resolve().then(callback),
     hrtime: isFake('hrtime') ? () => [process.uptime(), 0] : process.hrtime
   }
