@@ -1,12 +1,11 @@
 /*
   The initial auth request, in which a client identifies itself. Common to all auth methods.
 */
-import { CodecError, authEntityCodec, encode, parseAuthEntity as parse } from '@cephwire/codec'
+import { authEntityCodec, CodecError, parseAuthEntity as parse } from '@cephwire/codec'
 import { list, named, record, u32, u64, u8, versioned } from '@cephwire/codec/struct'
 import { AuthError } from './errors.js'
 import type { AuthEntity } from '@cephwire/codec'
 import type { AuthBadMethod, ClientAuthenticator } from '@cephwire/messenger'
-import type { Value } from '@cephwire/codec/struct'
 import type { AuthMethodRejectedError, AuthRefusal } from './errors.js'
 
 /** Client authenticator for a monitor connection. It works over msgr2 auth frames or msgr1 MAuth messages. */
@@ -45,12 +44,6 @@ export const authHelloCodec = versioned(
     globalId: u64
   }
 )
-export type AuthHello = Value<typeof authHelloCodec>
-
-/** Encodes the payload of the first MAuth on msgr1: supported auth methods, entity name and global_id. */
-export function encodeAuthHello(hello: AuthHello): Uint8Array {
-  return encode(authHelloCodec, hello)
-}
 
 /**
  * Parses an entity name such as `client.admin`, `osd.3` or `mon.`.
@@ -64,4 +57,11 @@ export function parseAuthEntity(text: string): AuthEntity {
     if (error instanceof CodecError) throw new AuthError(error.message)
     throw error
   }
+}
+
+/** @throws TypeError if the option `entity` is not an AuthEntity */
+export function checkEntity(entity: unknown): void {
+  const { type, id } = (entity ?? {}) as Partial<AuthEntity>
+  if (typeof type === 'number' && typeof id === 'string') return
+  throw new TypeError("The entity option must be an AuthEntity, such as parseAuthEntity('client.admin')")
 }

@@ -5,15 +5,17 @@
   msgr1, messages:  message(protocol 0), then message(protocol 2) until finished; afterwards the latter renews tickets
 */
 import { CephFeature, CodecError, Errno, Reader, haveFeature } from '@cephwire/codec'
+import { ConMode } from '@cephwire/messenger'
+import { checkOptions, requireOptions } from '@cephwire/internal'
 import { authHelloCodec, authRequestCodec } from './auth-request.js'
 import { CephxHandler, failed } from './cephx/handler.js'
 import { KeyServer } from './cephx/key-server.js'
 import { AuthMethod, AuthMode } from './constants.js'
 import { CryptoKey } from './crypto-key.js'
 import { systemRandom } from './crypto.js'
-import { CONNECTION_SECRET_BYTES, CRC, SECURE, hiddenSecrets } from './secrets.js'
+import { CONNECTION_SECRET_BYTES, hiddenSecrets } from './secrets.js'
 import type { AuthEntity, Features } from '@cephwire/codec'
-import type { Clock, ConMode } from '@cephwire/messenger'
+import type { Clock } from '@cephwire/messenger'
 import type { AuthBegin, AuthStep, ServerAuthenticator } from '@cephwire/messenger/accept'
 import type { CephxHandlerInit, GlobalIdStatus, HandlerReply } from './cephx/handler.js'
 import type { ServerEntity } from './cephx/service-tickets.js'
@@ -53,12 +55,28 @@ const FIRST_GLOBAL_ID = 4100n
 
 /** Creates the monitor side of authentication, which verifies clients, assigns global_ids and issues tickets. */
 export function createAuthServer(init: AuthServerInit): AuthServer {
+  checkOptions(
+    init,
+    {
+      keys: 'function',
+      methods: 'numbers',
+      modes: 'numbers',
+      keyServer: 'object',
+      allocateGlobalId: 'function',
+      clock: 'clock',
+      random: 'function',
+      allowInsecureGlobalIdReclaim: 'boolean',
+      requiredFeatures: 'bigint'
+    },
+    'createAuthServer'
+  )
+  requireOptions(init, ['keys'], 'createAuthServer')
   const { clock = Date, random = systemRandom } = init
   const keyServer = init.keyServer ?? new KeyServer({ clock, random })
   let nextGlobalId = FIRST_GLOBAL_ID
   const sessionInit: AuthSessionInit = {
     methods: init.methods?.slice() ?? [AuthMethod.Cephx],
-    modes: init.modes?.slice() ?? [SECURE, CRC],
+    modes: init.modes?.slice() ?? [ConMode.Secure, ConMode.Crc],
     allocateGlobalId: init.allocateGlobalId ?? (() => nextGlobalId++),
     requiredFeatures: init.requiredFeatures ?? CephFeature.CEPHX_V2,
     keys: init.keys,
@@ -122,7 +140,7 @@ export class AuthSession implements ServerAuthenticator {
   #entity: AuthEntity | undefined
   #method: number = AuthMethod.Unknown
   #globalId = 0n
-  #conMode: ConMode = CRC
+  #conMode: ConMode = ConMode.Crc
   #authenticated = false
 
   /** @internal */
@@ -159,7 +177,7 @@ export class AuthSession implements ServerAuthenticator {
 
   begin({ method, preferredModes, payload }: AuthBegin): AuthStep {
     // Method none has no session key, so it cannot use secure mode.
-    const modes = this.#init.modes.filter(mode => method !== AuthMethod.None || mode === CRC)
+    const modes = this.#init.modes.filter(mode => method !== AuthMethod.None || mode === ConMode.Crc)
     const conMode = preferredModes.find((wanted): wanted is ConMode => modes.some(mode => mode === wanted))
     if (conMode === undefined || !this.#init.methods.includes(method)) return this.#badMethod(-Errno.EOPNOTSUPP)
     if (this.#handler !== undefined) return this.#badMethod(-Errno.EACCES)
@@ -178,7 +196,7 @@ export class AuthSession implements ServerAuthenticator {
     // Once authenticated, a client requests tickets with MAuth messages, not with frames.
     if (this.#handler === undefined || this.#authenticated || payload.length === 0)
       return this.#badMethod(-Errno.EACCES)
-    return this.#step(this.#handler.handle(payload, this.#conMode === SECURE ? CONNECTION_SECRET_BYTES : 0))
+    return this.#step(this.#handler.handle(payload, this.#conMode === ConMode.Secure ? CONNECTION_SECRET_BYTES : 0))
   }
 
   #badMethod(result: number): AuthStep {
@@ -204,7 +222,7 @@ export class AuthSession implements ServerAuthenticator {
       case 'finished': {
         this.#authenticated = true
         const { payload, sessionKey, connectionSecret } = reply
-        const secrets = hiddenSecrets(sessionKey, this.#conMode === SECURE ? connectionSecret : undefined)
+        const secrets = hiddenSecrets(sessionKey, this.#conMode === ConMode.Secure ? connectionSecret : undefined)
         return { kind: 'done', globalId: this.#globalId, conMode: this.#conMode, payload, secrets }
       }
     }

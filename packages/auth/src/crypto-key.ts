@@ -2,6 +2,7 @@ import { createHmac, createSecretKey, timingSafeEqual } from 'node:crypto'
 import { inspect } from 'node:util'
 import { CodecError, encode, utimeCodec } from '@cephwire/codec'
 import { record, u16 } from '@cephwire/codec/struct'
+import { checkOptions } from '@cephwire/internal'
 import { CryptoKeyType } from './constants.js'
 import { ciphers, systemRandom } from './crypto.js'
 import { AuthError } from './errors.js'
@@ -45,6 +46,7 @@ export class CryptoKey {
     type: CryptoKeyType,
     options: { readonly random?: RandomBytes | undefined; readonly created?: Utime | undefined } = {}
   ): CryptoKey {
+    checkOptions(options, { random: 'function', created: { sec: 'size', nsec: 'size' } }, 'CryptoKey.generate')
     const { random = systemRandom, created } = options
     return new CryptoKey(type, random(ciphers.get(type)?.secretBytes ?? 0), created)
   }

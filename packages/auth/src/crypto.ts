@@ -7,7 +7,6 @@ import {
   createHmac,
   createSecretKey,
   randomBytes,
-  randomFillSync,
   timingSafeEqual
 } from 'node:crypto'
 import { concatBytes } from '@cephwire/codec/internal'
@@ -17,21 +16,8 @@ import type { KeyObject } from 'node:crypto'
 /** A source of random bytes. Tests inject a deterministic source to replay recorded exchanges. */
 export type RandomBytes = (bytes: number) => Uint8Array
 
-/** Pool of random bytes for small requests. Generating eight bytes costs as much as generating hundreds. */
-const pool = { bytes: new Uint8Array(512), used: 512 }
-
 /** Returns cryptographically secure random bytes from `node:crypto`. */
-export const systemRandom: RandomBytes = length => {
-  if (length > pool.bytes.length / 8) return randomBytes(length)
-  if (pool.used + length > pool.bytes.length) {
-    randomFillSync(pool.bytes)
-    pool.used = 0
-  }
-  const taken = pool.bytes.slice(pool.used, pool.used + length)
-  pool.bytes.fill(0, pool.used, pool.used + length)
-  pool.used += length
-  return taken
-}
+export const systemRandom: RandomBytes = length => randomBytes(length)
 
 export function randomU64(random: RandomBytes): bigint {
   const bytes = random(8)

@@ -10,6 +10,7 @@
 import { inspect } from 'node:util'
 import { CodecError, formatAuthEntity, parseAuthEntity } from '@cephwire/codec'
 import { concatBytes, redactKeys } from '@cephwire/codec/internal'
+import { checkOptions } from '@cephwire/internal'
 import { KeyringError } from './errors.js'
 import { erasableBytes, isKey, parseKey, trim } from './parse-key.js'
 import type { AuthEntity } from '@cephwire/codec'
@@ -31,6 +32,8 @@ export interface KeyringOptions {
 const utf8 = new TextDecoder('utf-8', { fatal: true })
 const MAX_KEYRING_BYTES = 1_048_576
 const BOM = [0xef, 0xbb, 0xbf]
+/** The key that `ceph-authtool` writes for an entity that has only caps. */
+const NO_KEY = Buffer.from('AAAAAAAAAAAAAAAA')
 const BARE_KEY_MESSAGE = 'Expected a keyring but found a bare key: pass this path as the keyfile option'
 
 /** A parsed keyring, as written by `ceph-authtool`: the keys and caps of a set of entities. */
@@ -51,7 +54,9 @@ export class Keyring {
    *
    * @throws KeyringError with the file and line. The error never quotes the keyring's content
    */
-  static parse(text: string | Uint8Array, { file }: KeyringOptions = {}): Keyring {
+  static parse(text: string | Uint8Array, options: KeyringOptions = {}): Keyring {
+    checkOptions(options, { file: 'string' }, 'Keyring.parse')
+    const { file } = options
     const owned = typeof text === 'string' ? new TextEncoder().encode(text) : undefined
     const bytes = owned ?? (text as Uint8Array)
     if (bytes.length > MAX_KEYRING_BYTES) {
@@ -162,7 +167,7 @@ function readEntry(section: Section, name: Uint8Array, value: Uint8Array, locati
   const field = textOf(name, location)
     .replace(/[\s_]+/g, ' ')
     .trim()
-  if (field === 'key') section.key = parseKey(value, location)
+  if (field === 'key') section.key = NO_KEY.equals(value) ? undefined : parseKey(value, location)
   else if (field.startsWith('caps ')) section.caps.set(field.slice('caps '.length), textOf(value, location))
   else if (field !== 'auid' && field !== 'pending key')
     throw new KeyringError('Unknown entry: expected key or caps', location)

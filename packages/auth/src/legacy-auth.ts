@@ -6,12 +6,13 @@
     ←  MAuthReply: tickets                                                    cephx only
 */
 import { CodecError } from '@cephwire/codec'
-import { checkOptions } from '@cephwire/internal'
+import { raceSignal, readOptions, systemClock, withDeadline } from '@cephwire/internal'
 import { decodeFront, encodeMessage, MAuth, MAuthReply } from '@cephwire/messages'
-import { ConMode, defaultMessengerLimits } from '@cephwire/messenger'
+import { ConMode, ConnectionFaultError, defaultMessengerLimits } from '@cephwire/messenger'
 import { AuthMethod } from './constants.js'
 import { AuthError } from './errors.js'
 import type { Connection, Message } from '@cephwire/messenger'
+import type { OptionKinds } from '@cephwire/internal'
 import type { MonAuthenticator } from './auth-request.js'
 
 /** Result of authentication on msgr1. */
@@ -29,22 +30,45 @@ export interface LegacyAuthOptions {
   readonly monmapEpoch?: number | undefined
   /** Progress callback. Called with MAUTH, then with MAUTH_MORE once the proof of the key has been sent. */
   readonly onPhase?: ((phase: string) => void) | undefined
+  /** Timeout of the authentication in milliseconds; 0 for no limit. Default: 10,000. */
+  readonly timeout?: number | undefined
+  readonly signal?: AbortSignal | undefined
 }
+
+const optionKinds = {
+  maxEarly: 'size',
+  monmapEpoch: 'size',
+  onPhase: 'function',
+  timeout: 'number',
+  signal: 'signal'
+} as const satisfies OptionKinds<LegacyAuthOptions>
 
 /**
  * Authenticates to a monitor on a msgr1 connection by exchanging MAuth and MAuthReply messages. Call it after
  * `connect()`, before anything else reads from the connection. On msgr2, `connect()` has authenticated already.
+ * After an error, destroy the connection.
  *
  * @throws AuthError if the monitor rejects the client or its reply is invalid
- * @throws the connection's error if it fails
+ * @throws ConnectionFaultError after the timeout; the connection's error if it fails; the signal's reason
  */
 export async function authenticateLegacy(
   connection: Pick<Connection, 'send' | typeof Symbol.asyncIterator>,
   authenticator: MonAuthenticator,
   options: LegacyAuthOptions = {}
 ): Promise<LegacyAuthenticated> {
-  checkOptions(options, { maxEarly: 'size', monmapEpoch: 'size', onPhase: 'function' }, 'authenticateLegacy')
-  const { maxEarly = 16, monmapEpoch = 0, onPhase } = options
+  options = readOptions(options, optionKinds, 'authenticateLegacy')
+  const { timeout = defaultMessengerLimits.handshakeTimeout, signal } = options
+  const onTimeout = (): Error => new ConnectionFaultError(`The monitor did not reply to MAuth within ${timeout} ms`)
+  const deadline = { clock: systemClock, timeout: timeout === 0 ? undefined : timeout, onTimeout, signals: [signal] }
+  return withDeadline(deadline, signal => exchange(connection, authenticator, options, signal))
+}
+
+async function exchange(
+  connection: Pick<Connection, 'send' | typeof Symbol.asyncIterator>,
+  authenticator: MonAuthenticator,
+  { maxEarly = 16, monmapEpoch = 0, onPhase }: LegacyAuthOptions,
+  signal: AbortSignal
+): Promise<LegacyAuthenticated> {
   const messages = connection[Symbol.asyncIterator]()
   const early: Message[] = []
   // On msgr1 the messenger limits each message before authentication, but not their total size.
@@ -54,7 +78,7 @@ export async function authenticateLegacy(
     connection.send(encodeMessage(MAuth, { version: 0n, protocol, authPayload, monmapEpoch }))
   const reply = async (): Promise<MAuthReply> => {
     for (;;) {
-      const next = await messages.next()
+      const next = await raceSignal(messages.next(), signal)
       if (next.done === true) throw new AuthError('The connection was closed during authentication')
       const message = next.value
       receivedBytes += message.front.length + message.middle.length + message.data.length

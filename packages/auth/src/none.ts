@@ -1,11 +1,13 @@
 /*
   CEPH_AUTH_NONE: the client states its identity, and neither side is verified. Supports only crc mode, as there is no key.
 */
-import { CodecError, Errno, decode, encode, entityTypeName, formatAuthEntity } from '@cephwire/codec'
-import { authRequestCodec, encodeAuthHello } from './auth-request.js'
+import { CodecError, decode, encode, entityTypeName, Errno, formatAuthEntity } from '@cephwire/codec'
+import { ConMode } from '@cephwire/messenger'
+import { checkOptions, requireOptions } from '@cephwire/internal'
+import { authHelloCodec, authRequestCodec, checkEntity } from './auth-request.js'
 import { AuthMethod, AuthMode } from './constants.js'
 import { AuthError, AuthMethodRejectedError } from './errors.js'
-import { checkConMode, CRC } from './secrets.js'
+import { checkConMode } from './secrets.js'
 import type { AuthEntity } from '@cephwire/codec'
 import type { ClientAuthenticator } from '@cephwire/messenger'
 import type { AuthStep, ServerAuthenticator } from '@cephwire/messenger/accept'
@@ -36,13 +38,17 @@ export interface AuthNoneInit {
 }
 
 /** Creates a CEPH_AUTH_NONE authenticator for a monitor connection. */
-export function authNone({ entity, globalId = 0n }: AuthNoneInit): MonAuthenticator {
-  entity = { ...entity }
+export function authNone(init: AuthNoneInit): MonAuthenticator {
+  checkOptions(init, { entity: 'any', globalId: 'bigint' }, 'authNone')
+  requireOptions(init, ['entity'], 'authNone')
+  checkEntity(init.entity)
+  const { globalId = 0n } = init
+  const entity = { ...init.entity }
   return {
     ...common,
     entity,
     start: () => encode(authRequestCodec, { mode: AuthMode.Mon, entity, globalId }),
-    hello: (methods = [method]) => encodeAuthHello({ methods, entity, globalId }),
+    hello: (methods = [method]) => encode(authHelloCodec, { methods, entity, globalId }),
     refused: refusal => new AuthMethodRejectedError({ ...refusal, entity: formatAuthEntity(entity) })
   }
 }
@@ -55,8 +61,12 @@ export interface AuthNoneServiceInit {
 }
 
 /** Creates a CEPH_AUTH_NONE authenticator for a connection to a manager, OSD or MDS. */
-export function authNoneService({ entity, globalId, service }: AuthNoneServiceInit): ClientAuthenticator {
-  entity = { ...entity }
+export function authNoneService(init: AuthNoneServiceInit): ClientAuthenticator {
+  checkOptions(init, { entity: 'any', globalId: 'bigint', service: 'size' }, 'authNoneService')
+  requireOptions(init, ['entity', 'globalId', 'service'], 'authNoneService')
+  checkEntity(init.entity)
+  const { globalId, service } = init
+  const entity = { ...init.entity }
   return {
     ...common,
     start: () => encode(authRequestCodec, { mode: AuthMode.Authorizer, entity, globalId }),
@@ -68,14 +78,14 @@ export function authNoneService({ entity, globalId, service }: AuthNoneServiceIn
 /** Creates the daemon side of CEPH_AUTH_NONE, which accepts any identity that the client claims. */
 export function createAuthNoneServer(): ServerAuthenticator {
   const refuse = (result: number): AuthStep => {
-    return { kind: 'bad_method', result, allowedMethods: [method], allowedModes: [CRC] }
+    return { kind: 'bad_method', result, allowedMethods: [method], allowedModes: [ConMode.Crc] }
   }
   return {
     begin({ method: requested, preferredModes, payload }) {
-      if (requested !== method || !preferredModes.includes(CRC)) return refuse(-Errno.EOPNOTSUPP)
+      if (requested !== method || !preferredModes.includes(ConMode.Crc)) return refuse(-Errno.EOPNOTSUPP)
       try {
         const { globalId } = decode(authRequestCodec, payload)
-        return { kind: 'done', globalId, conMode: CRC, payload: new Uint8Array(0), secrets: {} }
+        return { kind: 'done', globalId, conMode: ConMode.Crc, payload: new Uint8Array(0), secrets: {} }
       } catch (error) {
         if (error instanceof CodecError) return refuse(-Errno.EACCES)
         throw error

@@ -1,4 +1,5 @@
 import { CodecError, Reader } from '@cephwire/codec'
+import { checkOptions } from '@cephwire/internal'
 import { CryptoKeyType } from './constants.js'
 import { cryptoKeyCodec } from './crypto-key.js'
 import { KeyringError } from './errors.js'
@@ -13,6 +14,7 @@ import type { KeyringErrorOptions } from './errors.js'
  * @throws KeyringError with the reason. The error never quotes the input
  */
 export function parseKey(text: string | Uint8Array, location: KeyringErrorOptions = {}): CryptoKey {
+  checkOptions(location, { file: 'string', line: 'size', missingEntity: 'string', cause: 'any' }, 'parseKey')
   const digits = trim(typeof text === 'string' ? new TextEncoder().encode(text) : text)
   const invalid = (message: string): KeyringError => new KeyringError(message, { ...location, reason: 'invalid-key' })
   if (digits.length === 0) throw invalid('The key is empty')

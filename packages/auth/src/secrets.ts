@@ -1,13 +1,10 @@
 import { inspect } from 'node:util'
 import { LimitError } from '@cephwire/codec'
 import { copyBytes } from '@cephwire/codec/internal'
+import { ConMode } from '@cephwire/messenger'
 import { AuthError } from './errors.js'
-import type { AuthSecrets, ConMode } from '@cephwire/messenger'
+import type { AuthSecrets } from '@cephwire/messenger'
 import type { CryptoKey } from './crypto-key.js'
-
-/** CEPH_CON_MODE_CRC from src/include/msgr.h. Redeclared because this package imports only types from the messenger. */
-export const CRC = 1 satisfies ConMode
-export const SECURE = 2 satisfies ConMode
 
 /**
  * Size of the connection secret that a server generates for secure mode. See
@@ -22,7 +19,7 @@ const ACCEPTED_SECRET_BYTES = { min: 40, max: 256 } as const
 
 /** Throws AuthError if the peer selected a connection mode that is unknown or that the auth method does not support. */
 export function checkConMode(conMode: number, { allowSecure = true } = {}): void {
-  if (conMode === CRC || (conMode === SECURE && allowSecure)) return
+  if (conMode === ConMode.Crc || (conMode === ConMode.Secure && allowSecure)) return
   throw new AuthError(`The peer chose connection mode ${conMode}, which this auth method does not support`)
 }
 

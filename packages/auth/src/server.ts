@@ -2,7 +2,12 @@
 /*
   The server side of cephx and none, for an in-process monitor or other daemon
 
-    const server = createAuthServer({ keys: entity => keyring.get(entity), … })
+    const server = createAuthServer({
+      keys(entity) {
+        const key = keyring.get(entity)
+        return key && { key, caps: keyring.caps(entity) }
+      }
+    })
     const session = server.session()           // one per connection: the `authenticator` of accept()
     session.message({ protocol, payload })     // MAuth: authentication on msgr1, renewal of tickets on both protocols
 */

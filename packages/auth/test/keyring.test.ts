@@ -130,7 +130,12 @@ describe('Keyring.parse()', () => {
       2,
       'The key is truncated: expected 65535 secret bytes, found 16'
     ],
-    ['key type 0', section(`key = ${base64('00'.repeat(12))}`), 2, 'Key type 0 (none) cannot be used to authenticate'],
+    [
+      'key type 0',
+      section(`key = ${base64(`000001${'00'.repeat(9)}`)}`),
+      2,
+      'Key type 0 (none) cannot be used to authenticate'
+    ],
     ['300 random bytes', Uint8Array.from({ length: 300 }, (_, i) => (i * 167 + 89) & 0xff), undefined, ''],
     ['an entry before the first section', `key = ${KEY}`, 1, 'Entry before the first [section]'],
     ['a bare key', KEY, 1, 'Expected a keyring but found a bare key: pass this path as the keyfile option'],
@@ -212,5 +217,12 @@ describe('parseKey()', () => {
   it('parseKey() includes the given file name in its error', () => {
     expect(() => parseKey('x', { file: 'keyfile' })).to.throw(KeyringError, 'keyfile: The key is not valid base64')
     expect(() => parseKey('x')).to.throw(KeyringError, /^The key is not valid base64$/)
+  })
+})
+
+describe('a keyring that ceph-authtool has rewritten', () => {
+  it('an entity with the empty key has no key, and the other keys can be used', () => {
+    const keyring = Keyring.parse(`[client.other]\nkey = AAAAAAAAAAAAAAAA\n[client.admin]\nkey = ${KEY}`)
+    expect(keyring.entities().map(entity => keyring.get(entity) !== undefined)).to.deep.equal([false, true])
   })
 })

@@ -1,4 +1,4 @@
-import { toHex } from '@cephwire/codec'
+import { encode, toHex } from '@cephwire/codec'
 import { expect } from 'chai'
 import {
   AuthError,
@@ -9,7 +9,7 @@ import {
   parseAuthEntity
 } from '@cephwire/auth'
 import { createAuthNoneServer } from '@cephwire/auth/server'
-import { encodeAuthHello } from '../src/auth-request.js'
+import { authHelloCodec } from '../src/auth-request.js'
 
 const entity = parseAuthEntity('client.admin')
 const nothing = new Uint8Array(0)
@@ -65,9 +65,9 @@ describe('authNoneService()', () => {
   })
 })
 
-describe('encodeAuthHello()', () => {
-  it('encodeAuthHello() encodes the auth methods, then the entity name and global_id', () => {
-    const hello = encodeAuthHello({ methods: [2, 1], entity, globalId: 0x0fn })
+describe('encode(authHelloCodec, )', () => {
+  it('encode(authHelloCodec, ) encodes the auth methods, then the entity name and global_id', () => {
+    const hello = encode(authHelloCodec, { methods: [2, 1], entity, globalId: 0x0fn })
     expect(toHex(hello)).to.equal('01020000000200000001000000080000000500000061646d696e0f00000000000000')
     expect(toHex(authNone({ entity, globalId: 0x0fn }).hello([2, 1]))).to.equal(toHex(hello))
   })

@@ -26,7 +26,7 @@ import {
 } from '@cephwire/auth/internal'
 import { encodeEncrypt, encodeEncryptEncBl } from '../src/cephx/encryption.js'
 import { CephxKeyUsage } from '../src/constants.js'
-import { Authorizer, buildAuthorizer } from '../src/cephx/authorizer.js'
+import { Authorizer } from '../src/cephx/authorizer.js'
 import { stoppedClock } from './support/vectors.js'
 
 const CANARY = 'CanaryCanaryC4n4'
@@ -96,7 +96,7 @@ describe('secrets', () => {
     })
     const store = new TicketStore()
     mutable(store).authenticated(5n, [ticket])
-    const authorizer = buildAuthorizer(ticket, 5n)
+    const authorizer = new Authorizer(ticket, 5n)
     expect(authorizer).to.be.instanceOf(Authorizer)
     const service = cephxService({ tickets: store, service: ServiceId.Osd, clock })
     service.start()

@@ -1,7 +1,6 @@
 /*
   Authorizers, with which a client presents a ticket to a service     src/auth/cephx/CephxProtocol.cc
 */
-import { inspect } from 'node:util'
 import { CodecError, Reader, encode } from '@cephwire/codec'
 import { AuthMode, CephxKeyUsage } from '../constants.js'
 import { randomU64, systemRandom } from '../crypto.js'
@@ -19,7 +18,7 @@ import type { Ticket } from './ticket.js'
 import type { ServiceSecrets } from './key-server.js'
 import type { CephxAuthorize, CephxServiceTicketInfo, CephxTicketBlob } from './structs.js'
 
-export interface AuthorizerOptions {
+interface AuthorizerOptions {
   readonly random?: RandomBytes | undefined
 }
 
@@ -88,19 +87,6 @@ export class Authorizer {
     if (value.noncePlusOne !== plusOne(this.#nonce)) throw new ServerProofError(`${what} failed verification`)
     return { connectionSecret: value.connectionSecret.length === 0 ? undefined : value.connectionSecret }
   }
-
-  toString(): string {
-    return `Authorizer(service ${this.#ticket.service})`
-  }
-
-  [inspect.custom](): string {
-    return this.toString()
-  }
-}
-
-/** Builds an authorizer with a fresh nonce for a ticket. Implements `CephXTicketHandler::build_authorizer()`. */
-export function buildAuthorizer(ticket: Ticket, globalId: bigint, options: AuthorizerOptions = {}): Authorizer {
-  return new Authorizer(ticket, globalId, options)
 }
 
 /**

@@ -10,10 +10,11 @@
     renewed   ←  0x0100 as above, or 0x0200 service tickets
 */
 import { inspect } from 'node:util'
-import { Reader, Writer, encode, entityTypeName, formatAuthEntity } from '@cephwire/codec'
+import { encode, entityTypeName, formatAuthEntity, Reader, Writer } from '@cephwire/codec'
 import { blob } from '@cephwire/codec/struct'
-import { systemClock } from '@cephwire/internal'
-import { authRequestCodec, encodeAuthHello } from '../auth-request.js'
+import { checkInstance, checkOptions, requireOptions, systemClock } from '@cephwire/internal'
+import { ConMode } from '@cephwire/messenger'
+import { authHelloCodec, authRequestCodec, checkEntity } from '../auth-request.js'
 import {
   ALL_SERVICES,
   AuthMethod,
@@ -25,9 +26,9 @@ import {
 } from '../constants.js'
 import { ciphers, randomU64, systemRandom } from '../crypto.js'
 import { AuthError, AuthMethodRejectedError, TicketExpiredError } from '../errors.js'
-import { SECURE, checkConMode, checkConnectionSecret, hiddenSecrets } from '../secrets.js'
+import { checkConMode, checkConnectionSecret, hiddenSecrets } from '../secrets.js'
 import { TicketStore } from './ticket.js'
-import { buildAuthorizer } from './authorizer.js'
+import { Authorizer } from './authorizer.js'
 import { calcClientServerChallenge, decodeDecrypt } from './encryption.js'
 import { openTickets } from './service-tickets.js'
 import {
@@ -63,7 +64,8 @@ export interface CephxInit {
 export interface CephxAuthenticator extends MonAuthenticator {
   readonly tickets: TicketStore
   /**
-   * Returns the payload of an MAuth (protocol 2) that renews tickets, or undefined if no ticket is missing or due.
+   * Returns the payload of an MAuth (protocol 2) that renews tickets, or undefined if no ticket is missing or due. As in Ceph,
+   * a manager's ticket that was never issued is no reason for a renewal.
    *
    * @param forced services whose tickets are requested even if they are not due
    */
@@ -83,7 +85,7 @@ interface AuthReply {
 }
 
 /**
- * Minimum delay before a renewal that requests only the mgr ticket, which a cluster without a manager does not issue.
+ * Minimum delay between renewals for only the mgr ticket. If the monitors stop issuing that ticket, the old one stays due.
  */
 const MGR_TICKET_RETRY_MS = 60_000
 
@@ -106,9 +108,6 @@ class CephxClient implements CephxAuthenticator {
   constructor(init: CephxInit) {
     const { wantKeys = ALL_SERVICES } = init
     serviceMask(wantKeys)
-    if (typeof (init.entity as unknown) === 'string') {
-      throw new TypeError("The entity option must be an AuthEntity, such as parseAuthEntity('client.admin')")
-    }
     this.entity = { ...init.entity }
     this.tickets = init.tickets ?? new TicketStore()
     this.#key = init.key
@@ -141,7 +140,7 @@ class CephxClient implements CephxAuthenticator {
   }
 
   hello(methods: readonly number[] = [this.method]): Uint8Array {
-    return encodeAuthHello({ methods, entity: this.entity, globalId: this.#begin('hello') })
+    return encode(authHelloCodec, { methods, entity: this.entity, globalId: this.#begin('hello') })
   }
 
   more(payload: Uint8Array): Uint8Array {
@@ -172,7 +171,7 @@ class CephxClient implements CephxAuthenticator {
     checkConMode(conMode)
     const { authTicket, serviceTickets, sealedConnectionSecret } = this.#openAuthReply(payload)
     const { sessionKey } = authTicket
-    const secret = conMode === SECURE ? openConnectionSecret(sealedConnectionSecret, sessionKey) : undefined
+    const secret = conMode === ConMode.Secure ? openConnectionSecret(sealedConnectionSecret, sessionKey) : undefined
     this.tickets.authenticated(globalId, [authTicket, ...serviceTickets])
     this.#phase = 'authenticated'
     return hiddenSecrets(sessionKey, secret)
@@ -205,7 +204,7 @@ class CephxClient implements CephxAuthenticator {
     if (phase !== 'authenticated' && phase !== 'renewing') throw outOfOrder('renewal', phase)
     const now = this.#clock.now()
     const due = [...new Set([...this.tickets.needsRenewal(now, this.#services), ...forced])]
-    const skipsMgr = now < this.#mgrRetryAt || this.tickets.valid(ServiceId.Mgr, now) === undefined
+    const skipsMgr = now < this.#mgrRetryAt || this.tickets.get(ServiceId.Mgr) === undefined
     if (forced.length === 0 && due.every(service => service === ServiceId.Mgr && skipsMgr)) return undefined
     this.#mgrRetryAt = now + MGR_TICKET_RETRY_MS
     this.#phase = 'renewing'
@@ -217,7 +216,7 @@ class CephxClient implements CephxAuthenticator {
     }
     this.#renewing = CephxRequestType.GetPrincipalSessionKey
     const w = request(this.#renewing)
-    w.bytes(buildAuthorizer(authTicket, this.tickets.globalId, { random: this.#random }).payload)
+    w.bytes(new Authorizer(authTicket, this.tickets.globalId, { random: this.#random }).payload)
     cephxServiceTicketRequestCodec.encode(w, { keys: serviceMask(due) & ~ServiceId.Auth }, 0n)
     return w.finish()
   }
@@ -296,5 +295,13 @@ function openConnectionSecret(sealed: Uint8Array, key: CryptoKey): Uint8Array {
  * @throws AuthError if `wantKeys` contains an invalid service id
  */
 export function cephx(init: CephxInit): CephxAuthenticator {
+  checkOptions(
+    init,
+    { entity: 'any', key: 'any', wantKeys: 'object', tickets: 'object', random: 'function', clock: 'clock' },
+    'cephx'
+  )
+  requireOptions(init, ['entity'], 'cephx')
+  checkEntity(init.entity)
+  checkInstance(init.key, 'exportSecret', 'a CryptoKey as the option key, such as parseKey() returns', 'cephx')
   return new CephxClient(init)
 }

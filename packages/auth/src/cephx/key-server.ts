@@ -3,6 +3,7 @@
     Each service has three secrets: previous, current and next. The current secret seals new tickets.
 */
 import { utimeFromMillis } from '@cephwire/codec'
+import { checkOptions } from '@cephwire/internal'
 import { ALL_SERVICES, CryptoKeyType, ServiceId } from '../constants.js'
 import { CryptoKey } from '../crypto-key.js'
 import { systemRandom } from '../crypto.js'
@@ -26,7 +27,7 @@ export interface ServiceSecrets {
 export interface KeyServerInit {
   /** Key type of the rotating secrets. Default: aes. */
   readonly keyType?: CryptoKeyType | undefined
-  /** The services to keep secrets for. Default: all services. */
+  /** The services to keep secrets for, in addition to AUTH. Default: all services. */
   readonly services?: readonly ServiceId[] | undefined
   /** Wall clock, in milliseconds since the Unix epoch. Default: the system clock. */
   readonly clock?: Pick<Clock, 'now'> | undefined
@@ -58,6 +59,18 @@ export class KeyServer implements ServiceSecrets {
   #lastId = 0n
 
   constructor(init: KeyServerInit = {}) {
+    checkOptions(
+      init,
+      {
+        keyType: 'size',
+        services: 'numbers',
+        clock: 'clock',
+        random: 'function',
+        authTicketTtl: 'number',
+        serviceTicketTtl: 'number'
+      },
+      'KeyServer'
+    )
     const { keyType = CryptoKeyType.Aes, services = ALL_SERVICES, clock = Date, random = systemRandom } = init
     this.keyType = keyType
     this.#clock = clock
@@ -67,7 +80,7 @@ export class KeyServer implements ServiceSecrets {
     for (const ttl of [auth, service])
       if (!(ttl >= 1)) throw new RangeError(`The ticket TTL must be at least 1 ms. Received ${ttl}`)
     this.#ttls = { auth, service }
-    this.#secrets = new Map(services.map(service => [service, []]))
+    this.#secrets = new Map([ServiceId.Auth, ...services].map(service => [service, []]))
   }
 
   #ttl(service: number): number {

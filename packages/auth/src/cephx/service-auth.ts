@@ -8,21 +8,22 @@
     done                             ←   CephXAuthorizeReply
 */
 import { Errno, Reader, Writer, entityTypeName } from '@cephwire/codec'
-import { systemClock } from '@cephwire/internal'
+import { checkOptions, requireOptions, systemClock } from '@cephwire/internal'
+import { ConMode } from '@cephwire/messenger'
 import { AuthMethod, CephxKeyUsage } from '../constants.js'
 import { randomU64, systemRandom } from '../crypto.js'
 import { AuthError, AuthMethodRejectedError, TicketExpiredError } from '../errors.js'
-import { CONNECTION_SECRET_BYTES, CRC, SECURE, checkConMode, checkConnectionSecret, hiddenSecrets } from '../secrets.js'
-import { buildAuthorizer, verifyAuthorizer } from './authorizer.js'
+import { checkConMode, checkConnectionSecret, CONNECTION_SECRET_BYTES, hiddenSecrets } from '../secrets.js'
+import { Authorizer, verifyAuthorizer } from './authorizer.js'
 import { encodeEncrypt, encodeEncryptEncBl, plusOne } from './encryption.js'
 import { cephxAuthorizeChallengeCodec, cephxAuthorizeReplyCodec } from './structs.js'
-import type { ClientAuthenticator, Clock, ConMode } from '@cephwire/messenger'
+import type { ClientAuthenticator, Clock } from '@cephwire/messenger'
 import type { AuthStep, ServerAuthenticator } from '@cephwire/messenger/accept'
 import type { ServiceId } from '../constants.js'
 import type { CryptoKey } from '../crypto-key.js'
 import type { RandomBytes } from '../crypto.js'
 import type { TicketStore } from './ticket.js'
-import type { Authorizer, VerifiedAuthorizer } from './authorizer.js'
+import type { VerifiedAuthorizer } from './authorizer.js'
 import type { ServiceSecrets } from './key-server.js'
 import type { AuthTicket } from './structs.js'
 
@@ -46,7 +47,10 @@ export interface CephxServiceInit {
  *
  * Its `start` method throws {@link TicketExpiredError} if the store has no valid ticket for the service.
  */
-export function cephxService({ tickets, service, random, clock = systemClock }: CephxServiceInit): ClientAuthenticator {
+export function cephxService(init: CephxServiceInit): ClientAuthenticator {
+  checkOptions(init, { tickets: 'object', service: 'size', random: 'function', clock: 'clock' }, 'cephxService')
+  requireOptions(init, ['tickets', 'service'], 'cephxService')
+  const { tickets, service, random, clock = systemClock } = init
   let exchange: { readonly authorizer: Authorizer; readonly sessionKey: CryptoKey } | undefined
   const started = (): NonNullable<typeof exchange> => {
     if (exchange === undefined) throw new AuthError('The authorizer exchange has not started')
@@ -57,7 +61,7 @@ export function cephxService({ tickets, service, random, clock = systemClock }: 
     start() {
       const ticket = tickets.valid(service, clock.now())
       if (ticket === undefined) throw new TicketExpiredError(service, entityTypeName(service))
-      exchange = { authorizer: buildAuthorizer(ticket, tickets.globalId, { random }), sessionKey: ticket.sessionKey }
+      exchange = { authorizer: new Authorizer(ticket, tickets.globalId, { random }), sessionKey: ticket.sessionKey }
       return exchange.authorizer.payload
     },
     more: payload => started().authorizer.addChallenge(payload),
@@ -65,7 +69,7 @@ export function cephxService({ tickets, service, random, clock = systemClock }: 
       checkConMode(conMode)
       const { authorizer, sessionKey } = started()
       const { connectionSecret } = authorizer.verifyReply(payload)
-      const secret = conMode === SECURE ? checkConnectionSecret(connectionSecret) : undefined
+      const secret = conMode === ConMode.Secure ? checkConnectionSecret(connectionSecret) : undefined
       return hiddenSecrets(sessionKey, secret, { ...signing(sessionKey), globalId: tickets.globalId })
     },
     refused: refusal => new AuthMethodRejectedError({ ...refusal, service: entityTypeName(service) })
@@ -89,10 +93,17 @@ export interface AuthorizerSession extends ServerAuthenticator {
 
 /**
  * Creates the daemon side of cephx for one connection. It challenges the client and verifies the client's authorizer.
+ * Like an OSD, it refuses a ticket without caps for its service. Once it has admitted a client, it throws an AuthError for another.
  */
 export function createAuthorizerServer(init: AuthorizerServerInit): AuthorizerSession {
+  checkOptions(
+    init,
+    { service: 'size', secrets: 'object', modes: 'numbers', random: 'function' },
+    'createAuthorizerServer'
+  )
+  requireOptions(init, ['service', 'secrets'], 'createAuthorizerServer')
   const { service, secrets, random = systemRandom } = init
-  const modes = init.modes?.slice() ?? [SECURE, CRC]
+  const modes = init.modes?.slice() ?? [ConMode.Secure, ConMode.Crc]
   let conMode: ConMode | undefined
   let challenge: bigint | undefined
   let ticket: AuthTicket | undefined
@@ -109,6 +120,10 @@ export function createAuthorizerServer(init: AuthorizerServerInit): AuthorizerSe
       return ticket
     },
     begin({ method, preferredModes, payload }) {
+      if (ticket !== undefined)
+        throw new AuthError(
+          'This authenticator has a client already: call createAuthorizerServer() for each connection'
+        )
       conMode = preferredModes.find((wanted): wanted is ConMode => modes.some(mode => mode === wanted))
       if (conMode === undefined || method !== AuthMethod.Cephx) return refuse(-Errno.EOPNOTSUPP)
       const verified = verify(payload)
@@ -129,13 +144,15 @@ export function createAuthorizerServer(init: AuthorizerServerInit): AuthorizerSe
       if (verified === undefined || conMode === undefined || expected === undefined) return refuse(-Errno.EACCES)
       const { info, authorize } = verified
       if (authorize.serverChallengePlusOne !== expected) return refuse(-Errno.EACCES)
+      const { allowAll, caps } = info.ticket.caps
+      if (!allowAll && caps.length === 0) return refuse(-Errno.EACCES)
       const { sessionKey } = info
-      const connectionSecret = random(conMode === SECURE ? CONNECTION_SECRET_BYTES : 0)
+      const connectionSecret = random(conMode === ConMode.Secure ? CONNECTION_SECRET_BYTES : 0)
       const reply = { noncePlusOne: plusOne(authorize.authorizerNonce), connectionSecret }
       const w = new Writer()
       encodeEncrypt(w, cephxAuthorizeReplyCodec, reply, sessionKey, CephxKeyUsage.AuthorizeReply, random)
       ticket = info.ticket
-      const secret = conMode === SECURE ? connectionSecret : undefined
+      const secret = conMode === ConMode.Secure ? connectionSecret : undefined
       const hidden = hiddenSecrets(sessionKey, secret, signing(sessionKey))
       return { kind: 'done', globalId: ticket.globalId, conMode, payload: w.finish(), secrets: hidden }
     }

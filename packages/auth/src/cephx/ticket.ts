@@ -1,6 +1,7 @@
 import { inspect } from 'node:util'
 import { utimeToMillis } from '@cephwire/codec'
 import { copyBytes } from '@cephwire/codec/internal'
+import { checkOptions, requireOptions } from '@cephwire/internal'
 import { ServiceId } from '../constants.js'
 import type { Utime } from '@cephwire/codec'
 import type { CephxTicketBlob } from './structs.js'
@@ -39,7 +40,14 @@ export class Ticket {
   readonly #sessionKey: CryptoKey
   readonly #blob: CephxTicketBlob
 
-  constructor({ service, sessionKey, blob, validity, now }: TicketInit) {
+  constructor(init: TicketInit) {
+    checkOptions(
+      init,
+      { service: 'size', sessionKey: 'object', blob: 'object', validity: 'object', now: 'any' },
+      'Ticket'
+    )
+    requireOptions(init, ['service', 'sessionKey', 'blob', 'validity', 'now'], 'Ticket')
+    const { service, sessionKey, blob, validity, now } = init
     const millis = utimeToMillis(validity)
     this.service = service
     this.expires = now + millis

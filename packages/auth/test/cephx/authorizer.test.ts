@@ -9,7 +9,7 @@ import {
   cephxTicketBlobCodec
 } from '@cephwire/auth/internal'
 import { decodeDecrypt, encodeEncrypt, encodeEncryptEncBl } from '../../src/cephx/encryption.js'
-import { buildAuthorizer } from '../../src/cephx/authorizer.js'
+import { Authorizer } from '../../src/cephx/authorizer.js'
 import { ServerProofError } from '../../src/errors.js'
 import { CephxKeyUsage } from '../../src/constants.js'
 import { recordedRandom } from '../support/vectors.js'
@@ -36,21 +36,21 @@ for (const type of [CryptoKeyType.Aes, CryptoKeyType.Aes256k]) {
     return w.finish()
   }
 
-  describe(`buildAuthorizer() with a session key of type ${sessionKey.typeName}`, () => {
+  describe(`new Authorizer() with a session key of type ${sessionKey.typeName}`, () => {
     it('an authorizer contains the ticket, the global_id and a nonce', () => {
-      const { nonce, response } = read(buildAuthorizer(ticket, 99n, { random: recordedRandom }).payload)
+      const { nonce, response } = read(new Authorizer(ticket, 99n, { random: recordedRandom }).payload)
       expect({ nonce, response }).to.deep.equal({ nonce: 0x0807060504030201n, response: undefined })
     })
 
     it('addChallenge() responds with the challenge plus one and keeps the nonce', () => {
-      const authorizer = buildAuthorizer(ticket, 99n)
+      const authorizer = new Authorizer(ticket, 99n)
       const first = read(authorizer.payload)
       expect(read(authorizer.addChallenge(challenge(7n)))).to.deep.equal({ nonce: first.nonce, response: 8n })
       expect(read(authorizer.addChallenge(challenge(0xffffffffffffffffn))).response).to.equal(0n)
     })
 
     it('verifyReply() accepts only the nonce plus one, encrypted with the session key', () => {
-      const authorizer = buildAuthorizer(ticket, 99n)
+      const authorizer = new Authorizer(ticket, 99n)
       const { nonce } = read(authorizer.payload)
       const plusOne = (nonce + 1n) & 0xffffffffffffffffn
       expect(authorizer.verifyReply(reply(plusOne))).to.deep.equal({ connectionSecret: undefined })
@@ -64,12 +64,12 @@ for (const type of [CryptoKeyType.Aes, CryptoKeyType.Aes256k]) {
     })
 
     it('addChallenge() throws ServerProofError for a challenge encrypted with another key', () => {
-      const authorizer = buildAuthorizer(ticket, 99n)
+      const authorizer = new Authorizer(ticket, 99n)
       expect(() => authorizer.addChallenge(challenge(7n, CryptoKey.generate(type)))).to.throw(ServerProofError)
     })
 
-    it('buildAuthorizer() generates a fresh nonce for each authorizer', () => {
-      const nonces = new Set(Array.from({ length: 32 }, () => read(buildAuthorizer(ticket, 99n).payload).nonce))
+    it('new Authorizer() generates a fresh nonce for each authorizer', () => {
+      const nonces = new Set(Array.from({ length: 32 }, () => read(new Authorizer(ticket, 99n).payload).nonce))
       expect(nonces.size).to.equal(32)
     })
   })

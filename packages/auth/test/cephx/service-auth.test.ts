@@ -14,11 +14,11 @@ import {
   parseAuthEntity
 } from '@cephwire/auth'
 import { createAuthorizerServer } from '@cephwire/auth/server'
-import { buildAuthorizer } from '../../src/cephx/authorizer.js'
+import { Authorizer } from '../../src/cephx/authorizer.js'
 import type { ClientAuthenticator } from '@cephwire/messenger'
 import type { AuthStep } from '@cephwire/messenger/accept'
 import type { AuthorizerSession } from '@cephwire/auth/server'
-import { CRC, SECURE, admin, authenticated, client, createMon, keyTypes } from '../support/pair.js'
+import { admin, authenticated, client, CRC, createMon, keyTypes, renew, SECURE } from '../support/pair.js'
 import { readVector, recordedRandom, stoppedClock } from '../support/vectors.js'
 
 type More = AuthStep & { readonly kind: 'more' }
@@ -133,7 +133,7 @@ for (const keyType of keyTypes) {
     it('the authorizer server rejects a ticket for another service or global_id, a corrupted ticket, and a wiped secret', () => {
       const { daemon, begin, peer, mon, tickets, globalId } = setUp()
       expect(refused(begin(daemon(ServiceId.Osd), peer().start()))).to.equal(-13)
-      const lie = buildAuthorizer(tickets.get(ServiceId.Mgr)!, globalId + 1n).payload
+      const lie = new Authorizer(tickets.get(ServiceId.Mgr)!, globalId + 1n).payload
       expect(refused(begin(daemon(), lie))).to.equal(-13)
       const changed = Uint8Array.from(peer().start())
       changed[40]! ^= 1
@@ -151,3 +151,42 @@ for (const keyType of keyTypes) {
     })
   })
 }
+
+describe('an embedded daemon', () => {
+  /** Authenticates with a monitor, and returns a daemon's authenticator with a function that presents the ticket to it. */
+  function daemon(mon: ReturnType<typeof createMon>): { present: () => AuthStep; server: AuthorizerSession } {
+    const tickets = new TicketStore()
+    authenticated(mon, client(mon, tickets))
+    const service = ServiceId.Osd
+    const server = createAuthorizerServer({ service, secrets: mon.keyServer })
+    const present = (): AuthStep => {
+      const peer = cephxService({ tickets, service, clock: mon.clock })
+      const challenge = server.begin({ method: peer.method, preferredModes: [CRC], payload: peer.start(), peerType: 8 })
+      return server.more(peer.more((challenge as More).payload))
+    }
+    return { present, server }
+  }
+
+  it('a KeyServer for OSDs alone authenticates clients, and an authorizer server admits only one', () => {
+    const { present } = daemon(createMon(undefined, { services: [ServiceId.Osd] }))
+    expect(present().kind).to.equal('done')
+    expect(present).to.throw(AuthError, 'for each connection')
+  })
+
+  it('an authorizer server refuses a ticket without caps for its service', () => {
+    const mon: ReturnType<typeof createMon> = createMon(undefined, {
+      keys: () => ({ key: mon.key, caps: new Map([['mon', 'allow r']]) })
+    })
+    const { present, server } = daemon(mon)
+    expect([present().kind, server.ticket]).to.deep.equal(['bad_method', undefined])
+  })
+
+  it('an expired ticket for the manager alone is renewed', async () => {
+    const mon = createMon()
+    const authenticator = cephx({ entity: admin, key: mon.key, wantKeys: [ServiceId.Mgr], clock: mon.clock })
+    const { session } = authenticated(mon, authenticator)
+    await mon.clock.advance(61 * 60_000)
+    renew(session, authenticator)
+    expect(authenticator.tickets.valid(ServiceId.Mgr, mon.clock.now())).to.not.equal(undefined)
+  })
+})

@@ -136,6 +136,7 @@ async function runProbe(state: ProbeState, init: ProbeInit, signal: AbortSignal)
     if (connection.protocol === 'msgr1') {
       await authenticateLegacy(connection, authenticator, {
         maxEarly: MAX_SKIPPED_MESSAGES,
+        timeout: 0,
         onPhase
       })
     }

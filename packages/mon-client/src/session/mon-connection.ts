@@ -166,7 +166,13 @@ async function authenticateIfLegacy(
 ): Promise<MonConnection> {
   const opened = { connection, messages: connection[Symbol.asyncIterator](), method, authenticator }
   if (connection.protocol !== 'msgr1') return { globalId: connection.globalId, early: [], ...opened }
-  const options = { maxEarly: MAX_EARLY_MESSAGES, monmapEpoch: init.monmapEpoch ?? 0, onPhase: init.onPhase }
+  // A monitor without a quorum replies once it has one. The hunt decides how long to wait for that.
+  const options = {
+    timeout: 0,
+    maxEarly: MAX_EARLY_MESSAGES,
+    monmapEpoch: init.monmapEpoch ?? 0,
+    onPhase: init.onPhase
+  }
   return runOrDestroy(signal, connection, async () => {
     const result = await authenticateLegacy(connection, authenticator, options)
     liftPreAuthLimits?.()
