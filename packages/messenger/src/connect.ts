@@ -1,5 +1,5 @@
 import { formatEntityAddr } from '@cephwire/codec'
-import { copyOptions, optionError, wrongOption } from '@cephwire/internal'
+import { checkInstance, readOptions, requireOptions } from '@cephwire/internal'
 import { ConMode } from './constants.js'
 import { openTransport } from './dial/open-transport.js'
 import { dialTcp } from './dial/tcp.js'
@@ -8,84 +8,71 @@ import { ByteStream } from './frames/byte-stream.js'
 import { FrameStream } from './frames/frame-stream.js'
 import { handshakeV2 } from './handshake/client.js'
 import { establish } from './establish.js'
-import { withDefaults } from './handshake/init.js'
+import { checkSessionInit, sessionKinds, toHandshakeInit } from './handshake/init.js'
 import { SessionState } from './session-state.js'
 import { handshakeV1 } from './v1/client.js'
 import { preAuthLimits } from './limits.js'
+import { checkAddr } from './options.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { Connection } from './connection.js'
 import type { ConnectInit } from './handshake/init.js'
 
-/** A misspelled `dial` must not be ignored: the client would connect directly. Values are validated where they are used. */
 const connectKinds = {
+  ...sessionKinds,
   addr: 'any',
   dialAddr: 'any',
-  self: 'any',
-  authenticator: 'any',
-  authenticated: 'any',
-  peerType: 'any',
-  preferredModes: 'any',
-  features: 'any',
-  requiredFeatures: 'any',
-  acceptLossless: 'any',
-  session: 'any',
-  verifyCrc: 'any',
-  verifyHeaderCrc: 'any',
-  verifySignatures: 'any',
-  globalSeq: 'any',
-  dial: 'any',
-  clock: 'any',
-  keepalive2: 'any',
-  limits: 'any',
-  signal: 'any',
-  onPhase: 'any'
+  self: { type: 'size', addr: 'any', nonce: 'size' },
+  authenticator: 'object',
+  authenticated: 'function',
+  peerType: 'size',
+  preferredModes: 'numbers',
+  requiredFeatures: 'bigint',
+  acceptLossless: 'boolean',
+  session: 'object',
+  verifyHeaderCrc: 'boolean',
+  verifySignatures: 'boolean',
+  dial: 'function',
+  onPhase: 'function'
 } as const satisfies OptionKinds<ConnectInit>
 
-const isAddr = (value: unknown): boolean => typeof value === 'object' && value !== null && 'host' in value
-
-/** Returns the error for an address or for connection modes with which no handshake may start, if any. */
-function unusableTarget({ addr, dialAddr = addr, dial, preferredModes }: ConnectInit): Error | undefined {
+/** Validates the options of `connect()` beyond `connectKinds`. */
+function checkConnectInit(init: ConnectInit): void {
+  requireOptions(init, ['addr'], 'connect')
+  checkSessionInit(init, 'connect')
+  const { addr, dialAddr = addr, dial, self, authenticator, session, preferredModes } = init
+  checkAddr('The addr option', addr)
+  checkAddr('The dialAddr option', dialAddr)
+  if (self?.addr !== undefined) checkAddr('The self.addr option', self.addr)
+  if (authenticator !== undefined)
+    checkInstance(authenticator, 'start', 'an authenticator, such as cephx() returns', 'connect')
+  if (session !== undefined && !((session as unknown) instanceof SessionState)) {
+    throw new TypeError('The session option must come from openLosslessSession() of the same copy of this package')
+  }
+  if (session !== undefined && init.acceptLossless === false) {
+    throw new TypeError('The session option cannot be combined with acceptLossless: false')
+  }
   if (addr.type !== 'msgr2' && addr.type !== 'legacy') {
     const text = `The addr option must select a protocol: prefix ${formatEntityAddr(addr)} with v2: for msgr2, or v1: for msgr1`
-    return new TypeError(text)
+    throw new TypeError(text)
   }
-  if (dial === undefined && dialAddr.port === 0) return new TypeError(`${formatEntityAddr(dialAddr)} has no port`)
-  if (preferredModes === undefined) return undefined
-  if (!isModeList(preferredModes)) {
-    return new TypeError('The preferredModes option must be an array of ConMode.Secure and ConMode.Crc')
+  if (dial === undefined && dialAddr.port === 0) throw new TypeError(`${formatEntityAddr(dialAddr)} has no port`)
+  if (addr.type === 'legacy' && preferredModes?.includes(ConMode.Crc) === false) {
+    const context = { peer: formatEntityAddr(addr), phase: 'CONNECTING' }
+    throw new ConModeError('msgr1 has no secure mode: connect to a v2: address, or allow crc mode', context)
   }
-  if (addr.type === 'msgr2' || preferredModes.includes(ConMode.Crc)) return undefined
-  const context = { peer: formatEntityAddr(addr), phase: 'CONNECTING' }
-  return new ConModeError('msgr1 has no secure mode: connect to a v2: address, or allow crc mode', context)
 }
-
-/** A number that is no mode passes: the peer then replies with the modes that it allows. */
-const isModeList = (value: unknown): boolean => Array.isArray(value) && value.every(Number.isInteger)
 
 /**
  * Connects to a Ceph daemon and performs the msgr2 or msgr1 handshake, depending on the type of `init.addr`.
  *
  * @returns a connection that is ready for messages
- * @throws MessengerError if the dial or the handshake fails; TypeError for an unknown option, for an address
+ * @throws MessengerError if the dial or the handshake fails; TypeError or RangeError for an invalid option, for an address
  *   that is neither `v2:` nor `v1:`, or if `dial` returns no stream; the authenticator's error; the signal's reason
  */
-export function connect(init: ConnectInit): Promise<Connection> {
-  const wrong = wrongOption(init, connectKinds)
-  if (wrong !== undefined) return Promise.reject(optionError('connect', wrong))
-  init = copyOptions(init)
+export async function connect(init: ConnectInit): Promise<Connection> {
+  init = readOptions(init, connectKinds, 'connect')
+  checkConnectInit(init)
   const { addr, dialAddr = addr, dial = dialTcp, onPhase, session } = init
-  if (!isAddr(addr) || !isAddr(dialAddr)) {
-    const option = isAddr(addr) ? 'dialAddr' : 'addr'
-    const expected = "an EntityAddr, such as parseEntityAddr('v2:10.0.0.1:3300/0')"
-    return Promise.reject(new TypeError(`The ${option} option must be ${expected}`))
-  }
-  if (session !== undefined && !((session as unknown) instanceof SessionState && init.acceptLossless !== false)) {
-    const text =
-      'The session option must come from openLosslessSession() of the same copy of this package, and excludes acceptLossless: false'
-    return Promise.reject(new TypeError(text))
-  }
-  const unusable = unusableTarget(init)
-  if (unusable !== undefined) return Promise.reject(unusable)
   return establish(init, {
     addr,
     phase: 'CONNECTING',
@@ -96,8 +83,8 @@ export function connect(init: ConnectInit): Promise<Connection> {
       addr.type === 'legacy'
         ? handshakeV1(
             new ByteStream({ ...stream, limits: preAuthLimits(stream.limits, init.authenticated) }),
-            withDefaults(init)
+            toHandshakeInit(init)
           )
-        : handshakeV2(new FrameStream(stream), withDefaults(init))
+        : handshakeV2(new FrameStream(stream), toHandshakeInit(init))
   })
 }

@@ -38,7 +38,7 @@ export async function establish(
 ): Promise<Connection> {
   signal?.throwIfAborted()
   const limits = resolveLimits(overrides)
-  const timeout = limits.handshakeTimeout
+  const timeout = limits.handshakeTimeout === 0 ? undefined : limits.handshakeTimeout
   const names = addr.type === 'legacy' ? tagV1Name : tagName
   const frames = new RecentFrames({ clock, capacity: limits.maxRecentFrames, tagName: names })
   let restartTimer: (() => void) | undefined

@@ -3,8 +3,9 @@
   startKeepalive2 sends the frames periodically and detects an unresponsive peer.
 */
 import { utimeFromMillis } from '@cephwire/codec'
-import { abortable, setDeadline, withDefaults } from '@cephwire/internal'
+import { abortable, checkOptions, createSystemClock, setDeadline, systemClock, withDefaults } from '@cephwire/internal'
 import { ConnectionFaultError } from './errors.js'
+import { checkAtLeastOne } from './options.js'
 import type { Utime } from '@cephwire/codec'
 import type { Clock } from './clock.js'
 import type { ErrorContext } from './errors.js'
@@ -71,16 +72,27 @@ const keyOf = ({ sec, nsec }: Utime): string => `${sec}.${nsec}`
 
 /** Timing of periodic KEEPALIVE2 frames. */
 export interface Keepalive2Options {
-  /** Milliseconds between KEEPALIVE2 frames, give or take a twentieth. Default: 10,000. */
+  /** Milliseconds between KEEPALIVE2 frames, give or take a twentieth; at least 1. Default: 10,000. */
   readonly interval?: number | undefined
   /** Milliseconds without activity from the peer after which the connection faults; 0 for no limit. Default: 30,000. */
   readonly timeout?: number | undefined
 }
 
-/** The timing of KEEPALIVE2 frames, or a function that returns the current timing before each frame. */
+/** The timing of KEEPALIVE2 frames, or a function that returns the current timing before each frame. If the function throws, the connection faults. */
 export type Keepalive2Timing = Keepalive2Options | (() => Keepalive2Options)
 
 const DEFAULT_TIMING = { interval: 10_000, timeout: 30_000 }
+
+/**
+ * Validates the option `keepalive2`, or a result of its function, and applies the defaults.
+ * @throws TypeError or RangeError
+ */
+export function resolveTiming(keepalive2: Keepalive2Options, method: string): typeof DEFAULT_TIMING {
+  checkOptions({ keepalive2 }, { keepalive2: { interval: 'number', timeout: 'number' } }, method)
+  const timing = withDefaults(DEFAULT_TIMING, keepalive2)
+  checkAtLeastOne(method, 'keepalive2.interval', timing.interval)
+  return timing
+}
 
 /** The part of a connection that the keepalive timer uses. */
 interface Keepalive2Owner {
@@ -114,13 +126,23 @@ function alignToGrid(now: number, interval: number): number {
  * @returns a function that stops the timer
  */
 export function startKeepalive2(owner: Keepalive2Owner, clock: Clock, options: Keepalive2Timing): () => void {
+  // As with the timeout of a socket, only the stream decides whether the process stays alive.
+  if (clock === systemClock) clock = createSystemClock({ ref: false })
   const timing = (): typeof DEFAULT_TIMING =>
-    withDefaults(DEFAULT_TIMING, typeof options === 'function' ? options() : options)
+    resolveTiming(typeof options === 'function' ? options() : options, 'keepalive2')
   let stopped = false
   let cancel = (): void => undefined
   const wait = (millis: number, next: () => void): void => {
     // A callback may have stopped the keepalive in the meantime.
-    if (!stopped) cancel = setDeadline(clock, millis, () => stopped || next(), SUSPEND_GRACE_MS)
+    if (stopped) return
+    const onDue = (): void => {
+      try {
+        if (!stopped) next()
+      } catch (error) {
+        owner.fault(error as Error)
+      }
+    }
+    cancel = setDeadline(clock, millis, onDue, SUSPEND_GRACE_MS)
   }
   const ping = (): void => {
     const { interval, timeout: limit } = timing()

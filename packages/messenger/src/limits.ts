@@ -1,7 +1,7 @@
 import { withDefaults } from '@cephwire/internal'
 import type { Optional } from '@cephwire/codec'
 
-/** Size limits in bytes and timeouts in milliseconds for a connection (docs/limits.md). */
+/** Size limits in bytes and timeouts in milliseconds for a connection (docs/limits.md). A timeout of 0 is no limit. */
 export interface MessengerLimits {
   /** Maximum size of the banner payload. Default: 1 KiB. */
   readonly maxBannerBytes: number

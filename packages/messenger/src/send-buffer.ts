@@ -1,14 +1,15 @@
 import { timers } from '@cephwire/internal'
 import { coalesce } from './frames/coalesce.js'
 
-/** Maximum size of a single write. Each completed write of this size counts as activity of the peer. */
+/** Maximum size of a single write. Writing this much of a backlog counts as activity of the peer. */
 const MAX_WRITE_BYTES = 1024 * 1024
 
 interface SendBufferInit {
   /** Writes to the transport and resolves when the transport can accept more. */
   readonly write: (bytes: Uint8Array) => Promise<void>
-  /** Called after each completed write of `MAX_WRITE_BYTES`. */
+  /** Called for each `MAX_WRITE_BYTES` that are written before the buffer is idle again. */
   readonly onProgress: () => void
+  /** Called if a write fails. Nothing more is written, and `written()` waits for `end()`. */
   readonly onError: (error: Error) => void
 }
 
@@ -54,23 +55,28 @@ export class SendBuffer {
 
   readonly #write = async (): Promise<void> => {
     this.#isWriting = true
+    let progress = 0
     while (this.#pieces.length > 0) {
       const pieces = this.#pieces
       const waiting = this.#pending.length
       this.#pieces = []
       try {
-        // The sender may transfer a buffer after giving up. With the original length that throws, instead of cutting the frame short.
+        // A caller whose request has timed out may transfer its buffer, whose length then becomes 0. The lengths are therefore taken
+        // first: subarray() throws for a transferred buffer, whereas skipping it would send a truncated frame.
         for (const [piece, length] of coalesce(pieces).map(piece => [piece, piece.length] as const)) {
           for (let at = 0; at < length; at += MAX_WRITE_BYTES) {
             if (this.#isEnded) return
             const part = piece.subarray(at, at + MAX_WRITE_BYTES)
             this.length -= part.length
             await this.#init.write(part)
-            if (part.length === MAX_WRITE_BYTES) this.#init.onProgress()
+            progress += part.length
+            if (progress >= MAX_WRITE_BYTES) this.#init.onProgress()
+            progress %= MAX_WRITE_BYTES
           }
         }
       } catch (error) {
         this.#init.onError(error as Error)
+        return
       }
       if (waiting > 0) for (const resolve of this.#pending.splice(0, waiting)) resolve()
     }
@@ -78,16 +84,10 @@ export class SendBuffer {
     for (const resolve of this.#pending.splice(0)) resolve()
   }
 
-  /**
-   * Empties the queue, and resolves the pending `written()` calls.
-   *
-   * @param options.writesLast whether to make a best-effort write of the bytes queued in this tick
-   */
-  end({ writesLast }: { readonly writesLast: boolean }): void {
-    const pieces = this.#pieces.splice(0)
-    if (writesLast && pieces.length > 0 && !this.#isWriting) {
-      this.#init.write(Buffer.concat(pieces)).catch(() => undefined)
-    }
+  /** Empties the queue, and resolves the pending `written()` calls. */
+  end(): void {
+    this.#pieces = []
+    this.length = 0
     this.#isEnded = true
     for (const resolve of this.#pending.splice(0)) resolve()
   }

@@ -19,13 +19,12 @@ export interface Transport {
    */
   write(bytes: Uint8Array): Promise<void>
   /**
-   * Half-closes the transport and discards further input. Resolves when the peer has ended its side too, and rejects if the
-   * transport fails first. Without this method a peer may lose the last bytes, because TCP resets a connection that is
-   * closed with unread data.
+   * Ends this side of the stream, and resolves when `destroy()` would no longer hide that end from the peer. Omit this method only
+   * if a completed write cannot be lost, as in memory: `close()` then asks the peer for no confirmation.
    */
   end?(): Promise<void>
   /**
-   * Closes the transport immediately. `chunks` then throws `cause`, or ends if there is none.
+   * Closes the transport immediately. `chunks` then throws `cause`, or ends if there is none. May be called more than once.
    *
    * With a cause the connection is abandoned, and the transport discards as many undelivered bytes as it can. A TCP socket is
    * reset, because the kernel would otherwise retransmit them for minutes.

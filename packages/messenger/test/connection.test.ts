@@ -316,11 +316,24 @@ describe('Connection', () => {
       await connection.close()
     })
 
-    it('destroy() still writes the messages sent in the same tick', async () => {
+    it('destroy() drops the messages of the same tick, and sets bufferedBytes to 0', async () => {
       const { server, connection } = await readySession()
       connection.send({ type: 50, front: ascii('last words') })
       connection.destroy()
-      expect(Buffer.from((await server.read(Tag.Message)).segments[1]!).toString()).to.equal('last words')
+      expect(connection.bufferedBytes).to.equal(0)
+      expect(await rejection(server.read(Tag.Message))).to.match(/closed after 0/)
+    })
+
+    it('a keepalive2 function that throws closes the connection with its error', async () => {
+      const clock = createFakeClock()
+      const error = new Error('no timing')
+      const keepalive2 = (): { interval: number } => {
+        if (clock.now() > 0) throw error
+        return { interval: 1000 }
+      }
+      const { connection } = await readySession({ connect: { clock, keepalive2 } })
+      await clock.advance(1000)
+      expect(await connection.closed).to.equal(error)
     })
 
     it('close() clears the keepalive timer', async () => {

@@ -126,20 +126,13 @@ for (const [kind, wrap] of Object.entries(kinds)) {
       expect(await rejection(flushed)).to.equal(await client.closed)
     })
 
-    it('half-closes on close(), delivers the last message, and waits for the peer to end', async () => {
+    it('close() delivers the last message, ends the stream and destroys it', async () => {
       const { client, server, near, far } = await session({ limits: { closeTimeout: 600_000 } })
-      // The server's transport would destroy its side without ending it.
-      far.destroy = () => far
       client.send({ type: 7, front: pattern(3) })
-      let isClosed = false
-      const closing = client.close().then(() => (isClosed = true))
+      await client.close()
       expect((await nextMessage(server)).type).to.equal(7)
       await settle()
-      expect([far.readableEnded, isClosed]).to.deep.equal([true, false])
-      far.end()
-      await closing
-      await settle()
-      expect(near.destroyed).to.equal(true)
+      expect([await client.closed, far.readableEnded, near.destroyed]).to.deep.equal([undefined, true, true])
     })
 
     it('faults the connection and destroys the stream when the peer half-closes', async () => {
@@ -237,7 +230,7 @@ describe('the dial option', () => {
   it('connect() rejects with a TypeError if the dial option is not a function', async () => {
     const error = await rejection(dialling('socks5://user:secret@host' as unknown as Dial))
     expect(error).to.be.instanceOf(TypeError)
-    expect(error.message).to.equal('The dial option must be a function. Received type string')
+    expect(error.message).to.equal('connect(): option dial: expected a function, not a value of type string')
   })
 
   it("connect() rejects with a TypeError if the dialled stream has a 'readable' listener", async () => {

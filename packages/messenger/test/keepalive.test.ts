@@ -83,12 +83,8 @@ describe('startKeepalive2()', () => {
     })
   }
 
-  it('clamps a keepalive interval of 0 to 1 ms, so that the event loop is not starved', async () => {
-    const clock = createFakeClock()
-    const { sent, stop } = run(clock, 0, 30, { peerAcks: true })
-    await clock.advance(10)
-    expect(sent.length).to.be.within(9, 11)
-    stop()
+  it('refuses a keepalive interval of 0, which would flood the peer', () => {
+    expect(() => run(createFakeClock(), 0, 30, { peerAcks: true })).to.throw(RangeError, 'keepalive2.interval')
   })
 
   it('applies a changed keepalive interval from the next KEEPALIVE2 on', async () => {

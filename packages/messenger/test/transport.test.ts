@@ -142,17 +142,19 @@ describe('dialTcp()', () => {
     transport.destroy()
   })
 
-  it('end() resolves after the peer has read all data, even with unread input pending', async () => {
+  it('after end(), the peer reads all data, and the input is still delivered', async () => {
     const { transport, socket } = await dialled()
     socket.write(pattern(100_000))
     await transport.write(pattern(1000))
     const ended = transport.end!()
     const chunks: Uint8Array[] = []
-    // Closing a socket with unread input resets the connection, and the peer would lose its unread data.
     for await (const chunk of socket) chunks.push(chunk as Uint8Array)
     expect(concat(...chunks)).to.deep.equal(pattern(1000))
+    const input = transport.chunks[Symbol.asyncIterator]()
+    let length = 0
+    for (let next = await input.next(); next.done !== true; next = await input.next()) length += next.value.length
+    expect(length).to.equal(100_000)
     await ended
-    await transport.end!()
     transport.destroy()
   })
 

@@ -133,6 +133,38 @@ async function nestedOptionsOf(spy: ArgumentSpy, { message }: Error): Promise<st
   return nested
 }
 
+const readReports = (names: readonly string[]): string =>
+  names.map(name => readFileSync(new URL(`../../../api/${name}.api.md`, import.meta.url), 'utf8')).join('')
+
+/**
+ * Declares the tests that the functions of a protocol package check their options. Each function that takes options needs an entry.
+ *
+ * @param reports names of the package's files in api/
+ * @param entries for each function, a valid call into whose options object `options` is spread last
+ */
+export function itChecksOptions(
+  reports: readonly string[],
+  entries: Readonly<Record<string, (options: object) => unknown>>
+): void {
+  it(`each function of ${reports.join(', ')} that takes options has an entry`, () => {
+    const found = readReports(reports).matchAll(/^export function (\w+)\(.*: \w+(?:Init|Options)\)/gm)
+    expect(Object.keys(entries)).to.include.members(Array.from(found, ([, name]) => name))
+  })
+
+  for (const [name, call] of Object.entries(entries)) {
+    it(`${name}() refuses an unknown option, and a value of the wrong type for each known one, with a TypeError`, async () => {
+      const error = await failureOf(() => call(UNKNOWN))
+      expect(error).to.be.instanceOf(TypeError).with.property('message').that.includes('frobnicate')
+      for (const option of /expected one of ([\w, ]+)/.exec(String(error))![1]!.split(', ')) {
+        // The cause of an error may be anything.
+        if (option === 'cause') continue
+        const wrong = await failureOf(() => call({ [option]: Symbol('wrong') }))
+        expect(wrong, option).to.be.instanceOf(TypeError).with.property('message').that.includes(option)
+      }
+    })
+  }
+}
+
 /**
  * Declares the tests that the functions of a protocol package read their arguments at the call. Each function that returns a
  * promise or a generator, or creates an object, needs an entry.
@@ -145,9 +177,7 @@ export function itReadsArgumentsAtTheCall(
   entries: Readonly<Record<string, (watch: ArgumentSpy['watch']) => unknown>>
 ): void {
   it(`each function of ${reports.join(', ')} that outlasts its call has an entry`, () => {
-    const text = reports
-      .map(name => readFileSync(new URL(`../../../api/${name}.api.md`, import.meta.url), 'utf8'))
-      .join('')
+    const text = readReports(reports)
     const lasting = /^export function (?:(create\w+)[<(][^)]|(\w+).*\): (?:Promise|\w*Generator)<)/gm
     expect(Object.keys(entries)).to.include.members(Array.from(text.matchAll(lasting), ([, a, b]) => a ?? b))
   })

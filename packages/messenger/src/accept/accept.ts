@@ -1,26 +1,69 @@
 import { CEPH_FEATURES_ALL, CephFeature } from '@cephwire/codec'
-import { copyOptions } from '@cephwire/internal'
+import { checkInstance, readOptions, requireOptions } from '@cephwire/internal'
 import { FrameStream } from '../frames/frame-stream.js'
 import { establish } from '../establish.js'
 import { acceptV2 } from './server.js'
 import { acceptV1 } from './server-v1.js'
+import { isTransport } from '../dial/open-transport.js'
+import { checkSessionInit, sessionKinds } from '../handshake/init.js'
+import { checkAddr } from '../options.js'
 import type { EntityAddr, EntityAddrType } from '@cephwire/codec'
 import type { Socket } from 'node:net'
+import type { OptionKinds } from '@cephwire/internal'
 import type { Connection } from '../connection.js'
 import type { Transport } from '../transport.js'
 import type { AcceptHandshakeInit, AcceptInit, InternalAcceptInit } from './init.js'
 
-const PROTOCOLS: readonly unknown[] = ['msgr2', 'msgr1']
+const acceptKinds = {
+  ...sessionKinds,
+  protocol: ['msgr2', 'msgr1'],
+  addrs: 'object',
+  name: { type: 'size', num: 'bigint' },
+  authenticator: 'object',
+  revision: 'size',
+  requiredFeatures: 'bigint',
+  authenticated: 'function',
+  wrapWire: 'function'
+} as const satisfies OptionKinds<InternalAcceptInit>
+
+/** Returns a validated copy of the options of `accept()`. */
+function readAcceptInit(given: AcceptInit): InternalAcceptInit {
+  const init = readOptions(given, acceptKinds, 'accept')
+  requireOptions(init, ['protocol', 'addrs', 'name'], 'accept')
+  requireOptions(init.name, ['type', 'num'], 'accept')
+  checkSessionInit(init, 'accept')
+  const { addrs, authenticator, revision = 1 } = init
+  if (!Array.isArray(addrs)) throw new TypeError('The addrs option must be an array of addresses')
+  for (const addr of addrs) checkAddr('Each element of the addrs option', addr)
+  if (revision > 1) throw new RangeError('The revision option must be 0 or 1')
+  if (authenticator !== undefined)
+    checkInstance(authenticator, 'begin', 'an authenticator, such as authServer.session() returns', 'accept')
+  return init
+}
 
 /**
  * Performs the server side of the handshake on an accepted transport, and takes ownership of the transport.
  *
  * @returns a connection that is ready for messages. Its `peer` holds the identity that the client reported: entity name
  *   with global_id, addresses and features
- * @throws MessengerError, the authenticator's error, or the signal's reason. The transport is destroyed in each case
+ * @throws MessengerError, the authenticator's error, the signal's reason, or a TypeError or RangeError for an invalid option.
+ *   The transport is destroyed in each case
  */
 export async function accept(transport: Transport, init: AcceptInit): Promise<Connection> {
-  init = copyOptions(init)
+  if (!isTransport(transport)) {
+    throw new TypeError(
+      "accept() takes a Transport. Wrap a socket or a Duplex: socketTransport(socket, remoteAddr(socket, 'msgr2'))"
+    )
+  }
+  try {
+    return await serve(transport, readAcceptInit(init))
+  } catch (error) {
+    transport.destroy()
+    throw error
+  }
+}
+
+function serve(transport: Transport, init: InternalAcceptInit): Promise<Connection> {
   const msgr2 = init.protocol === 'msgr2'
   const remote: EntityAddr = { ...transport.remote, type: msgr2 ? 'msgr2' : 'legacy' }
   const complete: AcceptHandshakeInit = {
@@ -31,22 +74,15 @@ export async function accept(transport: Transport, init: AcceptInit): Promise<Co
     verifyCrc: init.verifyCrc ?? true,
     globalSeq: init.globalSeq ?? 1n
   }
-  try {
-    if (!PROTOCOLS.includes(init.protocol)) throw new TypeError("The protocol option must be 'msgr2' or 'msgr1'")
-    return await establish(init, {
-      addr: remote,
-      phase: 'ACCEPTING',
-      open: () => Promise.resolve(transport),
-      async handshake(stream) {
-        const wire = await (msgr2 ? acceptV2(new FrameStream(stream), complete) : acceptV1(stream, complete))
-        const { wrapWire }: InternalAcceptInit = init
-        return wrapWire?.(wire) ?? wire
-      }
-    })
-  } catch (error) {
-    transport.destroy()
-    throw error
-  }
+  return establish(init, {
+    addr: remote,
+    phase: 'ACCEPTING',
+    open: () => Promise.resolve(transport),
+    async handshake(stream) {
+      const wire = await (msgr2 ? acceptV2(new FrameStream(stream), complete) : acceptV1(stream, complete))
+      return init.wrapWire?.(wire) ?? wire
+    }
+  })
 }
 
 /** Prefix of an IPv4-mapped IPv6 address, as reported by a dual-stack socket. */

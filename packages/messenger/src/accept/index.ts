@@ -2,7 +2,7 @@
 /*
   The server side of msgr2 and msgr1, for test servers such as an in-process monitor.
 
-    const server = createServer(async socket => {
+    async function serve(socket) {
       const connection = await accept(socketTransport(socket, remoteAddr(socket, 'msgr2')), {
         protocol: 'msgr2',
         addrs,                                  // the server's addresses in the monmap
@@ -10,7 +10,9 @@
         authenticator: authServer.session()     // from @cephwire/auth/server, one per connection
       })
       for await (const message of connection) …
-    })
+    }
+    // serve() rejects after a failed handshake, such as that of a port scan, and when the client has gone.
+    const server = createServer(socket => serve(socket).catch(() => socket.destroy()))
 
   `connection.peer` holds the client's CLIENT_IDENT: entity name with global_id, addresses and features.
 

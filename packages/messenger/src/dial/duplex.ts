@@ -1,4 +1,6 @@
+import { checkInstance } from '@cephwire/internal'
 import { StreamState, copyChunk, closedError } from './stream-state.js'
+import { checkAddr } from '../options.js'
 import type { Duplex } from 'node:stream'
 import type { EntityAddr } from '@cephwire/codec'
 import type { SocketReads } from '../frames/receive-buffer.js'
@@ -19,6 +21,8 @@ const isSocket = (stream: MaybeSocket): boolean => stream.setNoDelay !== undefin
  * algorithm on sockets. `accept()` needs this function; a dial can return the Duplex itself.
  */
 export function socketTransport(socket: Duplex, remote: EntityAddr): Transport {
+  checkInstance(socket, 'pause', 'a socket or another Duplex', 'socketTransport')
+  checkAddr('The second argument of socketTransport()', remote)
   const adapter = new DuplexAdapter(socket)
   const copiesReads = !isSocket(socket)
   socket.on('data', (chunk: unknown) => {
@@ -36,8 +40,6 @@ export class DuplexAdapter {
   readonly #state = new StreamState()
   readonly #copiesWrites: boolean
   #hasPeerEnded: boolean
-  /** Callback that resolves the pending `end()` promise. */
-  #onEnded: (() => void) | undefined
 
   constructor(stream: MaybeSocket, reads: Pick<SocketReads, 'destination'> = { destination: undefined }) {
     this.#stream = stream
@@ -46,16 +48,14 @@ export class DuplexAdapter {
     this.#hasPeerEnded = stream.readableEnded
     stream.setNoDelay?.()
     for (let corks = stream.writableCorked; corks > 0; corks--) stream.uncork()
-    stream.on('error', error => this.#close(error))
-    stream.on('close', () => this.#close())
-    stream.on('finish', () => this.#checkEnded())
+    stream.on('error', error => this.#state.close(error))
+    stream.on('close', () => this.#state.close())
     stream.on('end', () => {
       this.#hasPeerEnded = true
       this.#state.received.end()
-      this.#checkEnded()
     })
     // A stream that has ended already emits no further events.
-    if (stream.destroyed) this.#close(stream.errored ?? undefined)
+    if (stream.destroyed) this.#state.close(stream.errored ?? undefined)
     else if (stream.readableEnded) this.#state.received.end()
   }
 
@@ -86,7 +86,7 @@ export class DuplexAdapter {
   }
 
   destroy(cause?: Error): void {
-    this.#close(cause)
+    this.#state.close(cause)
     if (cause !== undefined && !this.#hasPeerEnded) this.#reset()
     this.#stream.destroy()
   }
@@ -121,32 +121,8 @@ export class DuplexAdapter {
     })
   }
 
-  async #end(): Promise<void> {
-    const { received } = this.#state
-    received.clear()
-    received.end()
-    if (!this.#state.isClosed) {
-      await new Promise<void>(resolve => {
-        const previous = this.#onEnded
-        this.#onEnded = () => {
-          previous?.()
-          resolve()
-        }
-        this.#stream.end()
-        this.#stream.resume()
-        this.#checkEnded()
-      })
-    }
-    this.#state.throwIfFailed()
-  }
-
-  /** Resolves `end()` once both sides of the stream have ended. Not every Duplex emits 'close' at that point. */
-  #checkEnded(): void {
-    if (this.#hasPeerEnded && this.#stream.writableFinished) this.#onEnded?.()
-  }
-
-  #close(cause?: Error): void {
-    this.#state.close(cause)
-    this.#onEnded?.()
+  #end(): Promise<void> {
+    const stream = this.#stream
+    return this.#state.write(done => (stream.writableFinished ? done() : stream.once('finish', done).end()))
   }
 }

@@ -33,8 +33,6 @@ export function openTransport(
   }
   let transport: Transport | undefined
   async function open(): Promise<Transport> {
-    if (typeof dial !== 'function')
-      throw new TypeError(`The dial option must be a function. Received ${describeType(dial)}`)
     let result: unknown
     try {
       result = dial(addr, { signal })
@@ -102,7 +100,7 @@ function hasMethods(value: unknown, names: readonly PropertyKey[]): boolean {
   return names.every(name => typeof (value as Record<PropertyKey, unknown> | null | undefined)?.[name] === 'function')
 }
 
-function isTransport(value: unknown): value is Transport {
+export function isTransport(value: unknown): value is Transport {
   return hasMethods(value, ['write', 'destroy']) && hasMethods((value as Transport).chunks, [Symbol.asyncIterator])
 }
 

@@ -16,11 +16,6 @@ export class StreamState {
     return this.#isClosed
   }
 
-  /** Throws the error that has closed the stream, if any. */
-  throwIfFailed(): void {
-    if (this.#cause !== undefined) throw this.#cause
-  }
-
   /** Starts a write and returns a promise that also rejects if the stream closes first. */
   write(start: (done: (error?: Error | null) => void) => void): Promise<void> {
     if (this.#isClosed) return Promise.reject(this.#cause ?? closedError())
@@ -48,8 +43,8 @@ export class StreamState {
 export const closedError = (): Error => new Error('The socket is closed')
 
 /**
- * Returns a copy of a received chunk, or a TypeError if the chunk is not binary. Messages are views of chunks, so a source that
- * reuses its memory would otherwise change them after their checksums were verified.
+ * Returns a copy of a received chunk, or a TypeError if the chunk is not binary. A chunk may wait unread, and a source that
+ * reuses its memory would overwrite it meanwhile.
  */
 export function copyChunk(chunk: unknown): Uint8Array | TypeError {
   if (ArrayBuffer.isView(chunk)) return new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.byteLength).slice()

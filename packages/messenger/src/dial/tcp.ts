@@ -1,4 +1,4 @@
-import { abortable } from '@cephwire/internal'
+import { abortable, checkOptions } from '@cephwire/internal'
 import { SocketReads } from '../frames/receive-buffer.js'
 import { DuplexAdapter, socketTransport } from './duplex.js'
 import type { Socket, SocketConstructorOpts } from 'node:net'
@@ -15,7 +15,9 @@ export interface TcpDialOptions {
 export const dialTcp: TransportDial = createTcpDial()
 
 /** Returns a dial like {@link dialTcp} with the given options. */
-export function createTcpDial({ ref = true }: TcpDialOptions = {}): TransportDial {
+export function createTcpDial(options: TcpDialOptions = {}): TransportDial {
+  checkOptions(options, { ref: 'boolean' }, 'createTcpDial')
+  const { ref = true } = options
   return (addr, { signal }) =>
     abortable(signal, (resolve, reject) => {
       const { socket, transport } = createSocket(addr)

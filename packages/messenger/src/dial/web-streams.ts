@@ -13,7 +13,6 @@ export function webStreamTransport(pair: WebStreamPair, remote: EntityAddr): Tra
   const writer = pair.writable.getWriter()
   const state = new StreamState()
   const { received } = state
-  let hasPeerEnded = false
   /** The read in flight: workerd allows only one at a time. */
   let reading: Promise<void> | undefined
 
@@ -29,7 +28,6 @@ export function webStreamTransport(pair: WebStreamPair, remote: EntityAddr): Tra
     return (reading ??= readChunk().then(
       ({ done, value }) => {
         reading = undefined
-        hasPeerEnded = done
         const bytes = done ? undefined : copyChunk(value)
         if (bytes === undefined) received.end()
         else if (ArrayBuffer.isView(bytes)) received.push(bytes)
@@ -67,14 +65,7 @@ export function webStreamTransport(pair: WebStreamPair, remote: EntityAddr): Tra
           (error: unknown) => done((error as Error | undefined) ?? closedError())
         )
       }),
-    async end() {
-      received.clear()
-      received.end()
-      // Not awaited: the peer may read the rest only after its own output has been drained.
-      writer.close().catch(destroy)
-      while (!hasPeerEnded && !state.isClosed) await read()
-      state.throwIfFailed()
-    },
+    end: () => state.write(done => void writer.close().then(() => done(), done)),
     destroy
   }
 }

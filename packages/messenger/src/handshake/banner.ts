@@ -67,7 +67,7 @@ const isMsgr1 = (head: Uint8Array): boolean => new TextDecoder('latin1').decode(
 function protocolHint(head: Uint8Array): string {
   const text = new TextDecoder('latin1').decode(head)
   if (isMsgr1(head)) {
-    return ': it speaks msgr1, use its v1 address (usually port 6789), or legacy for the option msMode'
+    return ': it speaks msgr1, use its v1 address (usually port 6789). In a monitor client, set the option msMode to legacy'
   }
   if (text.startsWith('HTTP/')) return ': this looks like HTTP'
   if (text.startsWith('SSH-')) return ': this looks like SSH'

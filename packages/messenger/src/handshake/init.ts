@@ -2,7 +2,10 @@ import { randomBytes } from 'node:crypto'
 import { CEPH_FEATURES_ALL, CephFeature, EntityType } from '@cephwire/codec'
 import { ConMode } from '../constants.js'
 import { nextGlobalSeq } from '../session-state.js'
+import { checkAtLeastOne, limitKinds } from '../options.js'
+import { resolveTiming } from '../keepalive.js'
 import type { Complete, EntityAddr, Features, Optional } from '@cephwire/codec'
+import type { OptionKinds } from '@cephwire/internal'
 import type { Clock } from '../clock.js'
 import type { ClientAuthenticator } from '../authenticator.js'
 import type { Keepalive2Timing } from '../keepalive.js'
@@ -27,6 +30,23 @@ export interface SessionInit {
   readonly limits?: Optional<MessengerLimits> | undefined
   /** Signal that aborts the handshake. It has no effect on an established connection. */
   readonly signal?: AbortSignal | undefined
+}
+
+export const sessionKinds = {
+  features: 'bigint',
+  verifyCrc: 'boolean',
+  globalSeq: 'bigint',
+  clock: 'clock',
+  keepalive2: 'any',
+  limits: limitKinds,
+  signal: 'signal'
+} as const satisfies OptionKinds<SessionInit>
+
+/** Validates the shared options beyond `sessionKinds`. */
+export function checkSessionInit({ keepalive2, limits }: SessionInit, method: string): void {
+  if (keepalive2 !== undefined && typeof keepalive2 !== 'function') resolveTiming(keepalive2, method)
+  for (const name of ['maxQueuedMessages', 'maxQueuedBytes'] as const)
+    checkAtLeastOne(method, `limits.${name}`, limits?.[name])
 }
 
 /** The local identity that a client presents in the handshake. */
@@ -107,7 +127,7 @@ export type HandshakeInit = ConnectInit &
  */
 const SERVER_UMBRELLA = 1n << 52n
 
-export function withDefaults(init: ConnectInit): HandshakeInit {
+export function toHandshakeInit(init: ConnectInit): HandshakeInit {
   const { acceptLossless = init.session !== undefined } = init
   return Object.assign({}, init, {
     acceptLossless,

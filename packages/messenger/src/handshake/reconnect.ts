@@ -73,7 +73,7 @@ export async function reconnect(
       case Tag.SessionRetryGlobal:
         globalSeq = nextGlobalSeq(successor(reply.value))
         break
-      // After a partial reset, Ceph sends its unacknowledged messages again, which may deliver them twice.
+      // A partial reset ends the session too. Ceph's client resends its unacknowledged messages then, which may deliver them twice.
       case Tag.SessionReset:
         throw new SessionResetError('The peer has reset the session', context)
       case Tag.Wait:

@@ -5,7 +5,15 @@
       └─────────────────────┴── close(), destroy(), a reset, an error that is not retryable ──▶ closed
 */
 import { CephError, formatEntityAddrvec } from '@cephwire/codec'
-import { abortable, checkOptions, copyOptions, onAbort, systemClock } from '@cephwire/internal'
+import {
+  abortable,
+  checkOptions,
+  copyOptions,
+  onAbort,
+  requireOptions,
+  setDeadline,
+  systemClock
+} from '@cephwire/internal'
 import {
   ConnectionClosedError,
   isWrongPeer,
@@ -13,7 +21,7 @@ import {
   SessionFullError,
   SessionResetError
 } from '../errors.js'
-import { encodeMessageV2 } from '../frames/message.js'
+import { checkMessage, encodeMessageV2 } from '../frames/message.js'
 import { bytesOf } from '../receive-queue.js'
 import { SessionState } from '../session-state.js'
 import type { OptionKinds } from '@cephwire/internal'
@@ -70,6 +78,8 @@ const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 5000
 /** Lifetime after which a connection ends the backoff even if it carried no message. */
 const STABLE_CONNECTION_MS = 1000
+/** Time without a read of a full receive queue after which `acknowledged()` gives up. */
+const UNREAD_TIMEOUT_MS = 2000
 /** Size from which a section is retained without a copy, as in `Connection#send()`. */
 const MIN_UNCOPIED_BYTES = 64 * 1024
 
@@ -82,7 +92,7 @@ const MIN_UNCOPIED_BYTES = 64 * 1024
  */
 export async function openLosslessSession(init: LosslessSessionInit): Promise<LosslessSession> {
   checkOptions(init, initKinds, 'openLosslessSession')
-  if ((init.connect as unknown) === undefined) throw new TypeError('openLosslessSession requires the connect option')
+  requireOptions(init, ['connect'], 'openLosslessSession')
   init.signal?.throwIfAborted()
   const session = new LosslessSession(copyOptions(init))
   await session.open(init.signal)
@@ -157,6 +167,7 @@ export class LosslessSession implements AsyncIterable<Message> {
    * @throws RangeError if a header field is out of range
    */
   send(message: OutgoingMessage): void {
+    checkMessage(message)
     if (this.#isClosed || this.#isClosing) throw this.#closedError()
     const retained = toRetained(message)
     this.#checkCapacity(retained)
@@ -168,6 +179,7 @@ export class LosslessSession implements AsyncIterable<Message> {
    * Resolves when the peer's messenger has acknowledged all messages queued so far. The peer may not have processed
    * them yet. If the session cannot be resumed, a message counts as acknowledged once it is written to the transport.
    *
+   * @throws SessionFullError if the receive queue is full and is not read for 2 s. The acknowledgement waits behind those messages.
    * @throws ConnectionClosedError or the error that closed the session; the signal's reason
    */
   async acknowledged(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
@@ -177,14 +189,33 @@ export class LosslessSession implements AsyncIterable<Message> {
     const seq = this.#state.outSeq
     while (this.#isClosed || this.#state.ackedSeq < seq) {
       if (this.#isClosed) throw this.#closedError()
-      await abortable<undefined>(signal, resolve => {
-        const wake = (): void => resolve(undefined)
-        this.#waiters.add(wake)
-        return () => void this.#waiters.delete(wake)
-      })
+      const progress = this.#progress
+      await this.#waitForChange(signal)
       // The last acknowledgement may be followed at once by the end of the session.
       if (this.#state.ackedSeq >= seq) return
+      if (this.state === 'ready' && this.#connection!.isPaused && this.#progress === progress) {
+        const unread = this.#state.received.messages.length
+        const text = `No acknowledgement can arrive behind ${unread} unread messages: iterate over the session while you wait`
+        throw new SessionFullError(text, this.#context)
+      }
     }
+  }
+
+  /** Resolves at the next acknowledgement, at the end of the session, or after `UNREAD_TIMEOUT_MS`. */
+  #waitForChange(signal: AbortSignal | undefined): Promise<undefined> {
+    return abortable(signal, resolve => {
+      const stop = (): void => {
+        cancelTimer()
+        this.#waiters.delete(wake)
+      }
+      const wake = (): void => {
+        stop()
+        resolve(undefined)
+      }
+      const cancelTimer = setDeadline(this.#clock, UNREAD_TIMEOUT_MS, wake)
+      this.#waiters.add(wake)
+      return stop
+    })
   }
 
   /**
@@ -196,27 +227,28 @@ export class LosslessSession implements AsyncIterable<Message> {
   }
 
   /**
-   * Closes the current connection gracefully and ends the session. It does not wait for a reconnect: await
-   * `acknowledged()` first to be sure of delivery. Idempotent.
+   * Closes the current connection gracefully and ends the session. It waits for acknowledgements up to `closeTimeout`, and not for
+   * a reconnect: await `acknowledged()` first to be sure of delivery. Idempotent.
    */
   async close(): Promise<void> {
     this.#isClosing = true
     this.#controller.abort(this.#closedError())
     const connection = this.#connection!
     await connection.close()
-    this.#end(undefined, { isDelivered: (await connection.closed) === undefined })
+    // A lossy peer acknowledges nothing, so only its confirmation of the close proves the delivery.
+    this.#end(undefined, this.isResumable ? undefined : await connection.closed)
   }
 
   /** Ends the session immediately and drops the unacknowledged messages. Idempotent. */
   destroy(cause?: Error): void {
-    this.#end(cause, { isDelivered: false })
+    this.#end(cause)
   }
 
-  #end(cause: Error | undefined, { isDelivered }: { readonly isDelivered: boolean }): void {
+  #end(cause: Error | undefined, closeError?: Error): void {
     if (this.#isClosed) return
-    const lost = isDelivered ? 0 : this.#state.unacknowledged.length
+    const lost = this.#state.unacknowledged.length
     const text = `The session was closed with ${lost} unacknowledged messages`
-    this.#lastError = cause ?? (lost > 0 ? new ConnectionClosedError(text, this.#context) : undefined)
+    this.#lastError = cause ?? (lost > 0 ? new ConnectionClosedError(text, this.#context) : closeError)
     this.#isClosed = true
     this.#controller.abort(this.#closedError())
     this.#connection?.destroy(cause)
@@ -324,7 +356,6 @@ export class LosslessSession implements AsyncIterable<Message> {
 
   #wake(): void {
     for (const wake of this.#waiters) wake()
-    this.#waiters.clear()
   }
 
   /** Number of messages that have been delivered, in both directions. */

@@ -1,13 +1,15 @@
 import { CephError } from '@cephwire/codec'
+import { checkOptions } from '@cephwire/internal'
 import { Tag } from '../constants.js'
 import { MAX_SEGMENTS, PREAMBLE_BYTES, preambleCrc } from '../frames/frame.js'
 import { ReceiveBuffer } from '../frames/receive-buffer.js'
-import { defaultMessengerLimits } from '../limits.js'
+import { resolveLimits } from '../limits.js'
 import { TagV1 } from '../v1/frames.js'
 import { MSG_HEADER_V1_BYTES, headerCrcV1 } from '../v1/message.js'
 import { parseMessagesV1, parseV1 } from './parse-v1.js'
 import { parseFramesV2, parseV2 } from './parse-v2.js'
 import { msgHeaderV1Parser, preambleParser } from './structs.js'
+import { limitKinds } from '../options.js'
 import type { MessengerLimits } from '../limits.js'
 import type { SharedV1 } from './parse-v1.js'
 import type { SharedV2 } from './parse-v2.js'
@@ -65,7 +67,10 @@ export class RecordedSession {
   #foreign = false
   #events: RecordedEvent[] = []
 
-  constructor({ fromStart, limits = defaultMessengerLimits }: RecordedSessionInit) {
+  constructor(init: RecordedSessionInit) {
+    checkOptions(init, { fromStart: 'boolean', limits: limitKinds }, 'RecordedSession')
+    const { fromStart } = init
+    const limits = resolveLimits(init.limits)
     this.#fromStart = fromStart
     const context = { peer: '', phase: '' }
     const ownerOf = (from: Side): ParserOwner => ({

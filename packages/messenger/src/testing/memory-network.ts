@@ -1,4 +1,4 @@
-import { abortable } from '@cephwire/internal'
+import { abortable, checkOptions, requireOptions } from '@cephwire/internal'
 import { MemoryConnection } from './memory-connection.js'
 import type { Clock } from '../clock.js'
 import type { Transport, TransportDial } from '../transport.js'
@@ -101,6 +101,16 @@ const MAX_CUTS = 3
 
 /** Creates a simulated network for deterministic tests. */
 export function createMemoryNetwork(init: MemoryNetworkInit): MemoryNetwork {
+  const kinds = {
+    clock: 'object',
+    random: 'function',
+    latency: 'object',
+    cutting: 'number',
+    window: 'number',
+    observe: 'function'
+  } as const
+  checkOptions(init, kinds, 'createMemoryNetwork')
+  requireOptions(init, ['clock', 'random'], 'createMemoryNetwork')
   const { clock, random, latency: [minLatency, maxLatency] = [0, 0], cutting = 0, window = 65_536, observe } = init
   const listening = new Map<string, Listening>()
   const connections = new Set<MemoryConnection>()

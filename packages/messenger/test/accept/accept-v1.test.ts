@@ -9,7 +9,14 @@ import {
   entityAddrCodec,
   parseEntityAddr
 } from '@cephwire/codec'
-import { BannerError, ConnectionFaultError, FrameTooLargeError, PeerMismatchError, connect } from '@cephwire/messenger'
+import {
+  AuthRefusedError,
+  BannerError,
+  connect,
+  ConnectionFaultError,
+  FrameTooLargeError,
+  PeerMismatchError
+} from '@cephwire/messenger'
 import { FeatureMismatchError, UnexpectedFrameError } from '../../src/errors.js'
 import { accept } from '@cephwire/messenger/accept'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
@@ -124,7 +131,7 @@ describe('accept() on msgr1', () => {
   for (const [title, fields, tag, expected] of [
     ['BADPROTOVER to a wrong protocol version', { protocol: 24 }, 10, UnexpectedFrameError],
     ['FEATURES to a client without required features', { features: 1n }, 12, FeatureMismatchError],
-    ['BADAUTHORIZER to an authorizer sent to a monitor', { authorizer: pattern(50) }, 11, UnexpectedFrameError],
+    ['BADAUTHORIZER to an authorizer sent to a monitor', { authorizer: pattern(50) }, 11, AuthRefusedError],
     ['RESETSESSION to an attempt to resume a session', { connectSeq: 3 }, 2, UnexpectedFrameError]
   ] as const) {
     it(`accept() replies ${title}, and allows a retry`, async () => {

@@ -35,6 +35,12 @@ describe('FrameDecoder', () => {
         expect([...decoder().push(bytes)]).to.deep.equal(frames)
       })
 
+      it('FrameDecoder keeps a pushed chunk whose result is not iterated', () => {
+        const lazy = decoder()
+        lazy.push(bytes)
+        expect(lazy.next()).to.deep.equal(frames[0])
+      })
+
       it('FrameDecoder decodes frames that are split into two chunks at any offset', () => {
         for (const [head, tail] of everySplit(bytes)) {
           const split = decoder()

@@ -240,7 +240,7 @@ describe('hostile frames', () => {
     it(`connect() rejects a peer of type ${name} when a mon is expected`, async () => {
       const error = await attack('hello', server => server.raw(vector(id)), { connect: { peerType: 1 } })
       expect(error).to.be.instanceOf(PeerMismatchError)
-      expect(error.message).to.include(`is a ${name}, expected a mon`)
+      expect(error.message).to.include(`is of type ${name}, expected mon`)
     })
   }
 

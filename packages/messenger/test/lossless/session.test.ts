@@ -332,9 +332,33 @@ describe('the end of a lossless session', () => {
     const closing = session.close()
     expect(() => session.send(numbered(2))).to.throw(ConnectionClosedError)
     expect((await server.readMessage()).tid).to.equal(1n)
+    await server.seq(Tag.Ack, 1n)
     await peer.clock.run(closing)
     expect(await session[Symbol.asyncIterator]().next()).to.include({ done: true })
     expect(await session.closed).to.equal(undefined)
+  })
+
+  it('closed reports a message that is unacknowledged when the stream ends, as it does at a relay', async () => {
+    const peer = new LosslessPeer()
+    const { session, server } = await peer.open()
+    session.send(numbered(1))
+    const closing = session.close()
+    await server.readMessage()
+    server.destroy()
+    await peer.clock.run(closing)
+    expect(await session.closed).to.match(/1 unacknowledged/)
+  })
+
+  it('acknowledged() rejects while unread messages block the acknowledgement, and resolves once they are read', async () => {
+    const peer = new LosslessPeer({ connect: { limits: { maxQueuedMessages: 1 } } })
+    const { session, server } = await peer.open()
+    await server.message(numbered(1), 1n)
+    session.send(numbered(1))
+    await server.seq(Tag.Ack, 1n)
+    expect(await peer.clock.run(rejection(session.acknowledged()))).to.be.instanceOf(SessionFullError)
+    await session[Symbol.asyncIterator]().next()
+    await session.acknowledged()
+    session.destroy()
   })
 
   for (const end of ['close', 'destroy'] as const) {
@@ -397,7 +421,7 @@ describe('openLosslessSession()', () => {
   it('an unknown or missing option, and a session of another origin, are TypeErrors', async () => {
     for (const [call, text] of [
       [openLosslessSession({ conect: connect } as never), 'did you mean connect'],
-      [openLosslessSession({} as never), 'requires the connect option'],
+      [openLosslessSession({} as never), 'option connect: required'],
       [connect({ addr: target, session: {} as never }), 'must come from openLosslessSession()']
     ] as const) {
       const error = await rejection(call)
