@@ -3,7 +3,10 @@ import { timers } from './timers.js'
 
 /** Size of the first buffer. Most files and objects are small. */
 const FIRST_BUFFER_BYTES = 64 * 1024
-/** Time without a completed write after which the spare buffers are freed. A stream whose source breaks off is never ended. */
+/**
+ * Time without a completed write after which the spare buffers are freed. If the source of a stream fails, the stream may be left
+ * without a call of `finish()` or `cancel()`, which would free them.
+ */
 const SPARE_LIFETIME_MS = 1000
 /** Error of the data that is dropped by a cancellation. It is the error that Node reports for a destroyed stream. */
 export const PREMATURE_CLOSE: Error = Object.assign(new Error('Premature close'), {
@@ -71,9 +74,13 @@ export class ChunkWriter {
     this.#sendWhenIdle()
   }
 
-  /** Does the same as `add()` for a file that ignores positions. Data that was split could get another append in its middle. */
+  /**
+   * Does the same as `add()` for a file in append mode, where each chunk goes to the current end. Another client could append
+   * between two chunks, so data that does not fit into the current chunk starts a new one.
+   */
   append(data: Uint8Array): Promise<void> {
     const fits = (this.position % this.#init.chunkBytes) + data.length <= this.#init.chunkBytes
+    // The file ignores positions, so 0 only stands for the start of a chunk.
     return this.add(data, fits ? this.position : 0)
   }
 
@@ -90,7 +97,7 @@ export class ChunkWriter {
     this.throwIfFailed()
   }
 
-  /** Does the same as `finish()` for a caller other than the owner, and ignores a cancellation. */
+  /** Does the same as `finish()`, but also resolves after `cancel()`. For calls that only wait for a stream's data, such as a sync. */
   async flush(): Promise<void> {
     await this.finish().catch((error: unknown) => {
       if (error !== PREMATURE_CLOSE) throw error

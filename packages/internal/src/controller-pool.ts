@@ -3,7 +3,7 @@ import { onAbort } from './clock.js'
 /** Maximum number of idle controllers. */
 const MAX_IDLE = 256
 
-/** Reuses the AbortControllers of ops that were not aborted. A new signal costs a tenth of the read of a small file. */
+/** Reuses the AbortControllers of ops that were not aborted. Creating one per op would make reading small files 10% slower. */
 export class ControllerPool {
   readonly #idle: AbortController[] = []
 

@@ -16,7 +16,7 @@ export function copyData<T>(value: T, depth = MAX_DEPTH): T {
   if (typeof value !== 'object' || value === null || depth === 0 || ArrayBuffer.isView(value)) return value
   if (Array.isArray(value)) return value.map(item => copyData<unknown>(item, depth - 1)) as T
   const prototype = Object.getPrototypeOf(value) as object | null
-  // An instance without public fields may have private ones, as the result of custom() has.
+  // An instance without public fields may have private ones, which a copy would lose.
   if (isRoot(prototype) || (addsNoMembers(prototype) && Object.keys(value).length > 0)) {
     return hasMethods(value) ? value : (copyFields(value, depth - 1) as T)
   }

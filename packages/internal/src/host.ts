@@ -34,5 +34,5 @@ export function homeDirectory(env: Environment): string {
   }
 }
 
-/** Returns Ceph's `$programdata`. Only `process.env` itself finds a variable of Windows in any case. */
+/** Returns Ceph's `$programdata`. On Windows, `process.env` ignores the letter case of names, but a copy of it does not. */
 export const programDataDirectory = (env: Environment): string => env['ProgramData'] ?? process.env['ProgramData'] ?? ''

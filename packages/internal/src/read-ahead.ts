@@ -1,9 +1,9 @@
 /*
   Read-ahead for streams
 
-  The window is the number of bytes that the reader has taken lately, without the time that it has waited for reads. It therefore
-  doubles with each round trip while the reader keeps up, and stays small for a slow reader. A reader that pauses loses its
-  read-ahead, and the windows of all readers of the process share one limit.
+  The window is the number of bytes that may be requested ahead of the reader. It grows by each chunk that the reader takes, and
+  decays while the reader is busy with a chunk. It therefore doubles with each round trip while the reader keeps up, and stays
+  small for a slow reader. A reader that pauses loses its read-ahead, and the windows of all readers of the process share one limit.
 */
 import { createSystemClock, setTimer } from './clock.js'
 import { concatBuffers } from './buffers.js'
@@ -14,8 +14,8 @@ const MIN_READ_BYTES = MiB / 4
 /** Size of an object in the default layouts. */
 const MAX_READ_BYTES = 4 * MiB
 /**
- * Number of reads of one size before the size doubles, if there are many readers. A download that stalls seems fast until the
- * socket's buffers are full, and then keeps its last two chunks.
+ * Number of reads of one size before the size doubles, if there are many readers. A server whose client has stalled still reads
+ * fast until the socket's buffers are full, and then holds its last two chunks. Slow growth keeps those chunks small.
  */
 const MAX_READS_PER_SIZE = 32
 /** Limit on the sum of all windows. Each reader may have one read beyond it. */

@@ -59,7 +59,7 @@ export class RwLock {
 
   #admit(): void {
     for (let next = this.#waiting.first; next !== undefined; next = this.#waiting.first) {
-      // The waiters of one signal leave one by one, and none may enter meanwhile.
+      // Several waiters may share a signal. When the first has left, the next is still queued, and must not get the lock.
       if (next.signal?.aborted === true) return
       if (next.isExclusive ? this.#holders !== 0 : this.#holders < 0) return
       this.#holders = next.isExclusive ? -1 : this.#holders + 1

@@ -3,5 +3,5 @@
 export { ControllerPool } from './controller-pool.js'
 export { Fifo } from './fifo.js'
 export { Multiset } from './multiset.js'
-export { SpaceLock, temporaryName } from './replacement.js'
+export { SpaceLock, temporaryName } from './space-lock.js'
 export { RwLock } from './rw-lock.js'

@@ -1,5 +1,7 @@
 /*
-  Replacing files by temporary ones, which need space while the old ones exist
+  Space for temporary files
+
+  A file is replaced by writing a temporary file and renaming it. Until the rename, both the old and the new content take space.
 */
 import { RwLock } from './rw-lock.js'
 
