@@ -58,10 +58,6 @@ describe('prepareCommand()', () => {
     expect(({} as { polluted?: unknown }).polluted).to.equal(undefined)
   })
 
-  it('prepareCommand() escapes lone surrogates', () => {
-    expect(json({ prefix: 'x', value: '\ud800' })).to.equal('{"prefix":"x","value":"\\ud800"}')
-  })
-
   const circular: Record<string, unknown> = { prefix: 'x' }
   circular['self'] = circular
   const invalid: readonly (readonly [what: string, cmd: unknown])[] = [
@@ -70,6 +66,7 @@ describe('prepareCommand()', () => {
     ['a blank string', '  '],
     ['a prefix that is not a string', { prefix: ['status'] }],
     ['an inherited prefix', Object.create({ prefix: 'status' })],
+    ['a lone surrogate', { prefix: 'x', value: '\ud800' }],
     ['null', null],
     ['a number', 7],
     ['undefined', undefined],
