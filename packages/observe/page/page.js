@@ -65,8 +65,8 @@ function trendLine({ at, client }) {
 function monitorCard({ monitors }) {
   const inside = monitors.filter(({ inQuorum }) => inQuorum)
   const classes = inside.length === monitors.length ? 'good' : inside.length === 0 ? 'bad' : 'warn'
-  const each = monitors.map(({ name, state, inQuorum, roundTrip, unreachable }) => {
-    const time = roundTrip === undefined ? '' : `, ${roundTrip.toFixed(1)} ms`
+  const each = monitors.map(({ name, state, inQuorum, replyTime, unreachable }) => {
+    const time = replyTime === undefined ? '' : `, ${replyTime.toFixed(1)} ms`
     const what = unreachable ? 'unreachable' : (state ?? (inQuorum ? 'in quorum' : 'not pinged yet'))
     return make('p', '', make('b', 'text', name), ' ', make('span', inQuorum ? 'good' : 'bad', what), time)
   })

@@ -26,11 +26,11 @@ export const logKey = (who: string, seq: unknown, millis: number): string => `${
 /** Maximum number of cluster log entries kept, more than any screen shows. */
 const MAX_LOG_ENTRIES = 500
 
-/** Result of the last ping of a monitor: its state and round-trip time, or the failure. */
+/** Result of the last ping of a monitor: its state and reply time, or the failure. */
 interface PingResult {
   at: number
   state: string | undefined
-  roundTrip: number | undefined
+  replyTime: number | undefined
   unreachable: { readonly since: number; readonly reason: string } | undefined
 }
 
@@ -110,10 +110,10 @@ export class ClusterState {
     return isRecent(this.#quorum?.at ?? 0, this.#now())
   }
 
-  replied(name: string, roundTrip: number, state?: string): void {
+  replied(name: string, replyTime: number, state?: string): void {
     const ping = this.#pingResultOf(name)
     ping.at = this.#now()
-    ping.roundTrip = roundTrip
+    ping.replyTime = replyTime
     ping.unreachable = undefined
     if (state !== undefined) ping.state = state
   }
@@ -122,7 +122,7 @@ export class ClusterState {
   unreachable(name: string, reason: string): void {
     const ping = this.#pingResultOf(name)
     ping.at = this.#now()
-    ping.roundTrip = undefined
+    ping.replyTime = undefined
     ping.unreachable = { since: ping.unreachable?.since ?? ping.at, reason }
   }
 
@@ -163,13 +163,13 @@ export class ClusterState {
   #pingResultOf(name: string): PingResult {
     const ping = this.#pings.get(name)
     if (ping !== undefined) return ping
-    const fresh: PingResult = { at: 0, state: undefined, roundTrip: undefined, unreachable: undefined }
+    const fresh: PingResult = { at: 0, state: undefined, replyTime: undefined, unreachable: undefined }
     this.#pings.set(name, fresh)
     return fresh
   }
 
   #monitor(name: string, rank: number): MonitorView {
-    const { at = 0, state, roundTrip, unreachable } = this.#pings.get(name) ?? {}
+    const { at = 0, state, replyTime, unreachable } = this.#pings.get(name) ?? {}
     const addrs = this.#monmap.mons.get(name)?.publicAddrs ?? []
     const isReported = this.#quorum?.ranks.includes(rank) ?? false
     // The newest information wins: the monitor's own ping result, or the quorum that another monitor reported.
@@ -182,7 +182,7 @@ export class ClusterState {
       addr: addrs[0] === undefined ? '' : formatEntityAddr(addrs[0]),
       inQuorum,
       state,
-      roundTrip,
+      replyTime,
       unreachable
     }
   }

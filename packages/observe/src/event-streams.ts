@@ -87,10 +87,12 @@ export class EventStreams {
     }
     const { model, tree } = this.#observation
     const sent = this.#streams.get(response)
-    // The tree of 10,000 OSDs has 0.6 MB, so it is sent again only if its hierarchy has changed.
-    const osds = tree === sent ? [] : sent && tree && changedOsds(sent.roots, tree.roots)
-    if (osds === undefined) response.write(event('tree', tree))
-    else if (osds.length > 0) response.write(event('osds', osds))
+    if (tree !== sent) {
+      // The tree of 10,000 OSDs has 0.6 MB, so it is sent again only if its hierarchy has changed.
+      const osds = sent === undefined || tree === undefined ? undefined : changedOsds(sent.roots, tree.roots)
+      if (osds === undefined) response.write(event('tree', tree))
+      else if (osds.length > 0) response.write(event('osds', osds))
+    }
     this.#streams.set(response, tree)
     response.write(event('state', servedState(model)))
   }

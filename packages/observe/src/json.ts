@@ -26,7 +26,7 @@ export function text(value: unknown): string {
 export interface HealthCheck {
   /** Health check code, such as `MON_DOWN`. */
   readonly code: string
-  /** Severity of the check: `HEALTH_WARN` or `HEALTH_ERR`. */
+  /** Severity of the check: `HEALTH_WARN`, `HEALTH_ERR`, or `HEALTH_OK` for one that only informs. */
   readonly severity: HealthStatus
   readonly message: string
   readonly detail: readonly string[]

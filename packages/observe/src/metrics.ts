@@ -56,8 +56,8 @@ function healthMetrics({ health }: ClusterModel): string[] {
 }
 
 /**
- * Returns 1 for each raised check and 0 for each cleared one, as Ceph's exporter does. That exporter remembers checks across
- * restarts, and this one does not. OSD_DOWN is therefore always present: CephPGUnavailableBlockingIO cannot fire without it.
+ * Returns 1 for each raised check and 0 for each cleared one, as Ceph's exporter does. OSD_DOWN is reported even if this process has
+ * never seen it, because Ceph's alert CephPGUnavailableBlockingIO subtracts that series, and cannot fire if it is missing.
  */
 function checkSamples({ checks, cleared = [] }: HealthView): Sample[] {
   const samples = new Map<string, Sample>([['OSD_DOWN', [0, { name: 'OSD_DOWN', severity: 'HEALTH_WARN' }]]])
@@ -66,7 +66,7 @@ function checkSamples({ checks, cleared = [] }: HealthView): Sample[] {
   return [...samples.values()]
 }
 
-/** Reads the summary of SLOW_OPS, which has the total and up to ten daemons. Ceph keeps its format for its own exporter. */
+/** Reads the summary of SLOW_OPS, which has the total and up to ten daemons. Its format is stable: Ceph's exporter parses it too. */
 function slowOpsMetrics({ checks }: HealthView): string[] {
   const summary = checks.find(({ code }) => code === 'SLOW_OPS')?.message ?? ''
   const total = Number(/^\d+/.exec(summary)?.[0] ?? 0)

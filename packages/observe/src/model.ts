@@ -64,8 +64,11 @@ export interface MonitorView {
   readonly inQuorum: boolean
   /** Monitor state, such as `leader`, `peon` or `electing`; undefined until the monitor has replied. */
   readonly state: string | undefined
-  /** Round-trip time in milliseconds; undefined unless the monitor has replied to the last ping. */
-  readonly roundTrip: number | undefined
+  /**
+   * Milliseconds that the last ping took; undefined if it got no reply. It includes connecting and authenticating, unless the
+   * ping used the client's session.
+   */
+  readonly replyTime: number | undefined
   /** Time of the first failed ping and message of the latest one; undefined while the monitor is reachable. */
   readonly unreachable: { readonly since: number; readonly reason: string } | undefined
 }

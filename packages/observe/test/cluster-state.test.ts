@@ -103,11 +103,11 @@ describe('ClusterState', () => {
       addr: 'v2:10.0.0.3:3300/0',
       inQuorum: false,
       state: 'peon',
-      roundTrip: undefined,
+      replyTime: undefined,
       unreachable: { since: 100_000, reason: 'refused' }
     })
     cluster.replied('c', 0.5)
-    expect(cluster.model.monitors[2]).to.include({ roundTrip: 0.5, unreachable: undefined })
+    expect(cluster.model.monitors[2]).to.include({ replyTime: 0.5, unreachable: undefined })
   })
 
   it('the model drops the ping state of a monitor that is removed from the monmap', () => {

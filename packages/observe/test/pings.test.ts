@@ -1,54 +1,10 @@
-import { channel } from 'node:diagnostics_channel'
 import { createMonMap } from '@cephwire/maps'
 import { expect } from 'chai'
 import { installFakeTimers } from '@cephwire/testing/time'
 import { ClusterState } from '../src/cluster-state.js'
-import { MonitorPinger, RoundTrips } from '../src/pings.js'
+import { MonitorPinger } from '../src/pings.js'
 import type { PingReply } from '@cephwire/mon-client'
 import type { PingClient } from '../src/pings.js'
-
-const [frameOut, frameIn] = ['ceph:msgr:frame:out', 'ceph:msgr:frame:in'].map(name => channel(name))
-const message = { peer: 'x', tag: 17, lengths: [] }
-
-describe('RoundTrips', () => {
-  let clock: ReturnType<typeof installFakeTimers>
-  beforeEach(() => void (clock = installFakeTimers()))
-  afterEach(() => clock.uninstall())
-
-  /** Waits, then publishes a frame event in the caller's async context. */
-  async function frame(after: number, to: typeof frameOut, tag = 17): Promise<void> {
-    const waited = new Promise(resolve => setTimeout(resolve, after))
-    await clock.tickAsync(after)
-    await waited
-    to!.publish({ ...message, tag })
-  }
-
-  it('the round-trip time runs from the last outgoing message to its reply, ignoring control frames', async () => {
-    const trips = new RoundTrips()
-    const { reply, millis } = await trips.measure(async () => {
-      await frame(100, frameOut)
-      await frame(50, frameIn)
-      await frame(10, frameOut)
-      await frame(2, frameIn, 20)
-      await frame(3, frameIn)
-      await frame(40, frameOut, 20)
-      return 'answer'
-    })
-    trips.close()
-    expect({ reply, millis }).to.deep.equal({ reply: 'answer', millis: 5 })
-    expect(frameOut!.hasSubscribers || frameIn!.hasSubscribers).to.equal(false)
-  })
-
-  it('the round-trip time is the total request time when the request sent no message', async () => {
-    const trips = new RoundTrips()
-    const { millis } = await trips.measure(async () => {
-      await frame(7, frameIn)
-    })
-    frameOut!.publish(message)
-    trips.close()
-    expect(millis).to.equal(7)
-  })
-})
 
 describe('MonitorPinger', () => {
   it('monitors are pinged every 10 s and on demand, with a keepalive for the session monitor while its health is fresh', async () => {

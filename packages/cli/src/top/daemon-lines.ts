@@ -42,8 +42,8 @@ function monitorSummary(monitors: readonly MonitorView[]): Line {
 }
 
 function piece(mon: MonitorView, now: number): Line {
-  const { name, roundTrip } = mon
-  const time = roundTrip === undefined ? '' : ` ${formatMillis(roundTrip)}`
+  const { name, replyTime } = mon
+  const time = replyTime === undefined ? '' : ` ${formatMillis(replyTime)}`
   return [escapedSpan(name, 'bold'), escapedSpan(` ${stateOf(mon, now)}`, styleOf(mon)), span(time)]
 }
 
@@ -65,8 +65,8 @@ function monitorTable({ monitors, now }: ClusterModel, columns: number): Line[] 
       { title: 'MON', text: ({ name }) => escapeLine(name), style: () => 'bold', minWidth: 8 },
       { title: 'STATE', text: mon => escapeLine(stateOf(mon, now)), style: styleOf },
       {
-        title: 'ROUND TRIP',
-        text: ({ roundTrip }) => (roundTrip === undefined ? '-' : formatMillis(roundTrip)),
+        title: 'REPLY TIME',
+        text: ({ replyTime }) => (replyTime === undefined ? '-' : formatMillis(replyTime)),
         align: 'right'
       },
       { title: 'ADDRESS', text: ({ addr }) => escapeLine(addr), rank: 1 },

@@ -24,13 +24,13 @@ export const model: ClusterModel = {
     ]
   },
   monitors: [
-    { name: 'a', addr: 'v2:10.0.0.1:3300/0', inQuorum: true, state: 'leader', roundTrip: 0.4, unreachable: undefined },
+    { name: 'a', addr: 'v2:10.0.0.1:3300/0', inQuorum: true, state: 'leader', replyTime: 0.4, unreachable: undefined },
     {
       name: 'b',
       addr: 'v2:10.0.0.2:3300/0',
       inQuorum: false,
       state: undefined,
-      roundTrip: undefined,
+      replyTime: undefined,
       unreachable: { since: now - 5000, reason: 'connection refused' }
     }
   ],
