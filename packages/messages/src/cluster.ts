@@ -38,7 +38,7 @@ export type MConfig = MessageValue<typeof MConfig>
 /** MGetConfig: requests the configuration options that apply to an entity. The reply is MConfig. */
 export const MGetConfig = message('MGetConfig', {
   name: authEntityCodec,
-  /** Host name of the entity, matched against `host:` masks; may be empty. */
+  /** Host name of the entity, whose CRUSH ancestors are matched against masks; may be empty. */
   host: byteString,
   /** Device class of an OSD, matched against `class:` masks; may be empty. */
   deviceClass: byteString

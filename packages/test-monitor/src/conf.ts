@@ -68,7 +68,8 @@ export async function checkDirectory(dir: string): Promise<void> {
     throw new TestMonitorError(`${path} belongs to a real cluster: use another directory`)
   }
   const [conf, keyring] = await Promise.all(CONF_FILES.map(name => readRegularFile(join(path, name))))
-  if (conf?.startsWith(CONF_HEADER) ?? keyring === undefined) return
+  if (conf === undefined && keyring === undefined) return
+  if (conf?.startsWith(CONF_HEADER) === true) return
   const file = join(path, conf === undefined ? 'keyring' : 'ceph.conf')
   throw new TestMonitorError(
     `${file} was not written by a test monitor and would be overwritten: use another directory`

@@ -40,8 +40,8 @@ export interface TestMonitorLimits {
   /** Maximum length of a subscription name in bytes. The monitor ignores longer names. Default: 1024. */
   readonly maxSubscriptionName: number
   /**
-   * Maximum run time of a command handler in milliseconds, after which the command fails with ETIMEDOUT. Default: 60
-   * 000.
+   * Maximum run time of a command handler in milliseconds, after which the command fails with ETIMEDOUT.
+   * Default: 60,000.
    */
   readonly handlerTimeout: number
   /** Maximum size of a command's output in bytes. A larger output fails the command with EIO. Default: 64 MiB. */
@@ -158,8 +158,8 @@ export interface CloseOptions {
   /** Signal whose abort destroys the cluster immediately. `close()` then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
   /**
-   * Milliseconds after which the cluster is destroyed. Default: 0, which leaves `limits.handlerTimeout` as the only
-   * limit.
+   * Milliseconds after which the cluster is destroyed. Default: 0, no limit: `close()` then waits for each command
+   * up to `limits.handlerTimeout`, and for each op as long as the fault `delay` holds it.
    */
   readonly timeout?: number | undefined
 }

@@ -15,7 +15,6 @@ import {
   RbdFeature,
   SnapshotNamespaceType
 } from './osd/classes/rbd-header.js'
-import { defaultMinSize } from './services/osd/pool-variables.js'
 import { createSelfManagedSnapshot } from './services/osd/pools.js'
 import type { ClassMethodContext } from './osd/classes/class-method.js'
 import type { ClusterState } from './state/cluster-state.js'
@@ -77,7 +76,7 @@ class SamplePool {
   constructor(state: ClusterState, name: string, application: string, size: number) {
     const applications = new Map([[application, new Map<string, string>()]])
     this.state = state
-    this.id = BigInt(state.osdmap.addPool(name, { size, minSize: defaultMinSize(size), applications }).id)
+    this.id = BigInt(state.osdmap.addPool(name, { size, applications }).id)
   }
 
   /** Modifies an object, creating it first if it does not exist. */

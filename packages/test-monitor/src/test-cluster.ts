@@ -1,4 +1,4 @@
-import { join, posix } from 'node:path'
+import { join, posix, resolve } from 'node:path'
 import { createAuthServer, KeyServer } from '@cephwire/auth/server'
 import { formatEntityAddrvec } from '@cephwire/codec'
 import { ServiceId } from '@cephwire/auth'
@@ -99,7 +99,11 @@ export class TestCluster implements AsyncDisposable {
       commands: this.commands,
       tellCommands: this.tellCommands,
       authServer: createAuthServer({
-        keys: entity => state.auth.get(entity),
+        keys(entity) {
+          const entry = state.auth.get(entity)
+          // Unlike an OSD, a manager admits an entity without caps for it, and then denies each command.
+          return entry && { key: entry.key, caps: new Map([['mgr', ''], ...entry.caps]) }
+        },
         methods: [authMethods[auth]],
         modes: msModes.map(mode => conModes[mode]),
         keyServer: this.#keyServer,
@@ -112,7 +116,6 @@ export class TestCluster implements AsyncDisposable {
       digestPeriod: options.digestPeriod ?? 5000,
       monitors: () => this.#monitors
     }
-    const { clock: now } = state.time
     const daemonContext = {
       ...this.#listener,
       state,
@@ -122,7 +125,7 @@ export class TestCluster implements AsyncDisposable {
     }
     this.#osdContext = {
       ...daemonContext,
-      watches: new Watches(now),
+      watches: new Watches(state.time.clock),
       completedWrites: new Map(),
       classes: this.objectClasses
     }
@@ -174,13 +177,13 @@ export class TestCluster implements AsyncDisposable {
   /** Returns the content of a ceph.conf that refers to the keyring in `dir`. */
   formatConf(dir: string, options: ConfOptions = {}): string {
     checkOptions(options, confKinds, 'cluster.formatConf')
-    const { msMode, clientDir = dir, settings } = options
+    const { msMode, clientDir = resolve(dir), settings } = options
     const legacy = this.#monitors.map(({ v1Addr: { host, port } }) => `[v1:${hostText(host)}:${port}/0]`).join(' ')
     return formatConf({
       fsid: this.fsid,
       monHost: msMode === 'legacy' ? legacy : this.monHost,
       auth: this.#auth,
-      // The client may be a container of Linux on a host with Windows, which also accepts the slash.
+      // On Windows, `clientDir` may be a path in a Linux container. A slash works on both systems.
       keyring: posix.join(clientDir, 'keyring'),
       adminKey: this.adminKey,
       msMode,
@@ -201,8 +204,8 @@ export class TestCluster implements AsyncDisposable {
   }
 
   /**
-   * Adds an entity to the auth database, by default with a new key: `addEntity('client.app', { caps: { mon: 'allow r' }
-   * })`.
+   * Adds an entity to the auth database, by default with a new key:
+   * `addEntity('client.app', { caps: { mon: 'allow r' } })`.
    */
   addEntity(entity: string, change: AuthChange = {}): AuthEntry & { readonly keyText: string } {
     const entry = this.state.auth.set(entity, change)

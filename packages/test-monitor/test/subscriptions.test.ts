@@ -90,7 +90,7 @@ describe('A monitor', () => {
       client.subscribe({ config: 0 })
       const first = new Map([
         ['log_level', '2'],
-        ['rbd_cache', 'false']
+        ['rbd_cache', 'true']
       ])
       expect((await client.next(MConfig)).config).to.deep.equal(first)
       cluster.state.config.set('client.other', 'log_level', '4')

@@ -18,7 +18,7 @@ export const EMPTY_MODEL: ClusterModel = {
       addr: 'v2:10.0.0.1:3300/0',
       inQuorum: false,
       state: undefined,
-      roundTrip: undefined,
+      replyTime: undefined,
       unreachable: undefined
     }
   ],

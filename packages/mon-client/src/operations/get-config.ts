@@ -20,8 +20,8 @@ export interface GetConfigOptions extends WaitOptions {
   /** Entity name, such as `osd.3` or `client.admin`. Default: the client's own name. */
   readonly entity?: string | undefined
   /**
-   * Host name that `host:` masks are matched against. Default: `config.host` if `entity` is omitted, otherwise
-   * none.
+   * Name in the CRUSH map whose ancestors are matched against masks such as `rack:r1`. A mask that names the host itself does
+   * not match. Default: `config.host` if `entity` is omitted, otherwise none.
    */
   readonly host?: string | undefined
   /** OSD device class that `class:` masks are matched against. */

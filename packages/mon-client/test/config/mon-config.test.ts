@@ -120,11 +120,11 @@ describe('MonClient#config', () => {
   const opened: { destroy(): Promise<void> }[] = []
   afterEach(() => Promise.all(opened.splice(0).map(each => each.destroy())))
 
-  it('the host masks of the database match NODE_NAME up to its first dot', async () => {
-    const cluster = await createTestCluster({ monitors: 1 })
+  it('the masks of the database match the CRUSH ancestors of NODE_NAME up to its first dot', async () => {
+    const cluster = await createTestCluster({ monitors: 1, osds: 1 })
     opened.push(cluster)
-    cluster.state.config.set('client/host:web1', 'ms_client_mode', 'secure')
-    const env = { NODE_NAME: 'web1.example.com' }
+    cluster.state.config.set('client/root:default', 'ms_client_mode', 'secure')
+    const env = { NODE_NAME: 'host-0.example.com' }
     const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey, env })
     opened.push(client)
     expect((await client.getConfig()).get('ms_client_mode')).to.equal('secure')

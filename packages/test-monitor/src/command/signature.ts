@@ -64,25 +64,14 @@ export function describeSignature({ prefix, args }: Signature, features: Feature
   return [...prefix.split(' '), ...args.map(arg => describeArg(arg, features))]
 }
 
-/**
- * Describes one argument. Clients before Quincy expect every attribute as a string, and clients before Nautilus expect
- * a CephBool as a `--flag` choice.
- */
+/** Describes one argument. Clients before Quincy expect every attribute as a string. */
 function describeArg(arg: ArgDesc, features: Features): JsonValue {
   const quincy = haveFeature(features, CephFeature.SERVER_QUINCY)
   const attributes = new Map(arg.attributes)
-  if (arg.type === 'CephBool' && !haveFeature(features, CephFeature.SERVER_NAUTILUS)) {
-    attributes.set('type', 'CephChoices').set('strings', dashed(arg.name))
-  }
   if (!arg.positional && quincy) attributes.set('positional', 'false')
   const sorted = [...attributes].sort(([a], [b]) => (a < b ? -1 : 1))
   const isBool = (key: string): boolean => quincy && (key === 'req' || key === 'positional')
   return Object.fromEntries(sorted.map(([key, value]) => [key, isBool(key) ? /^[Tt]rue$/.test(value) : value]))
-}
-
-/** Converts `yes_i_mean_it` to `--yes-i-mean-it`, the string that old clients send for true. */
-function dashed(name: string): string {
-  return `--${name}`.replaceAll('_', '-')
 }
 
 /** Value of a command argument (Ceph's `cmd_vartype`). */
@@ -179,8 +168,6 @@ function validateOne(arg: ArgDesc, value: CommandValue): CommandValue {
       if (typeof value !== 'number') throw badField(arg.name)
       return inRange(arg, value)
     case 'CephBool':
-      // Clients before Nautilus send the flag as a string.
-      if (value === dashed(arg.name)) return true
       if (typeof value !== 'boolean') throw badField(arg.name)
       return value
     case 'CephOsdName':

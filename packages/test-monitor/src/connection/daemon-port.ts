@@ -46,7 +46,7 @@ export class DaemonPort {
   readonly #connections = new Set<Connection>()
   readonly #transports = new Set<Transport>()
   readonly #ports: ListeningPort[] = []
-  /** Port numbers, assigned on the first start and reused on restarts. */
+  /** Port numbers of the latest start. */
   readonly #portNumbers = { msgr2: 0, msgr1: 0 }
   #nonce = 0
 

@@ -121,6 +121,7 @@ export class MonConnection {
   drop(): void {
     this.#transport.destroy()
     this.#session?.connection.destroy()
+    this.#session?.end()
   }
 
   /** Sends an unsolicited message of any type to the peer. */

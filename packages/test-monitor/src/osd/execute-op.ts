@@ -15,13 +15,14 @@ import {
   reverseBits,
   SNAP_DIR
 } from '@cephwire/messages/internal/osd-ops'
+import { encodeByteString } from '@cephwire/codec/internal'
 import { CommandError, fail } from '../errors.js'
-import { contentAt } from '../state/object-store.js'
+import { contentAt, emptyContent } from '../state/object-store.js'
 import { runStep } from './steps.js'
 import { isWatchStep } from './watches.js'
 import type { PgId } from '@cephwire/codec'
 import type { PgPool } from '@cephwire/maps'
-import type { EncodedMessage, MOSDOp } from '@cephwire/messages'
+import type { EncodedMessage, MOSDOp, OsdStep } from '@cephwire/messages'
 import type { HObject } from '@cephwire/messages/internal/osd-ops'
 import type { ObjectName, SnapContext, StoredObject } from '../state/object-store.js'
 import type { ClusterState } from '../state/cluster-state.js'
@@ -67,14 +68,20 @@ const MAX_COMPLETED_WRITES = 3000
 const MAX_WRITE_REPLY_BYTES = 64
 /** Maximum number of objects per page of a PG listing (`osd_max_pgls`). */
 const MAX_PGLS_ENTRIES = 1024
+/** Maximum length in bytes of an object's name and of its locator key (`osd_max_object_name_len`). */
+const MAX_NAME_BYTES = 2048
+/** Maximum length in bytes of a namespace (`osd_max_object_namespace_len`). */
+const MAX_NAMESPACE_BYTES = 256
 const ALL_NAMESPACES = '\x01'
+
+export const isWrite = ({ op }: OsdStep): boolean => (op & OSD_OP_MODE_WR) !== 0
 
 /**
  * Executes an op atomically and returns the reply. A resent write is not executed again; it gets its original result.
  */
 export function executeOp(context: OpContext, received: ReceivedOp): OpReply {
   const { op, tid, client } = received
-  const writes = op.ops.some(({ op: code }) => (code & OSD_OP_MODE_WR) !== 0)
+  const writes = op.ops.some(isWrite)
   const id = `${client.globalId} ${tid}`
   const { completedWrites } = context
   const outcome = completedWrites.get(id) ?? execute(context, received)
@@ -94,17 +101,20 @@ function execute(context: OpContext, { op, data, client, errno }: ReceivedOp): O
   const name: ObjectName = { pool: op.oloc.pool, nspace: op.oloc.nspace, key: op.oloc.key, oid: op.oid }
   const object = objects.get(name)
   const content = op.snapid === NO_SNAP || op.snapid === SNAP_DIR ? object.head : contentAt(object, op.snapid)
+  const refusal = errno ?? refusalOf(op, content !== undefined)
+  if (refusal !== undefined) return { result: -refusal, steps: [], version: object.version, isModified: false }
+  const { snapid, mtime } = op
+  // A removed object with clones leaves an empty head in the store, the whiteout.
+  const stored = content ?? (object.clones.length > 0 ? emptyContent(mtime) : undefined)
   const find = (other: ObjectName): StoredObject => objects.get(other)
   const caller = { name: client.connection.peer.name, addr: client.addr }
   const classContext = { caller, now: state.now(), snapSeq: object.snapSeq }
-  const draft: Draft = { object, snapid: op.snapid, now: op.mtime, classes, classContext, find, content, modified: [] }
+  const draft: Draft = { object, snapid, mtime, classes, classContext, find, stored, content, modified: [] }
   const key = Object.values(name).join('\0')
   const steps: StepOutput[] = []
-  // OSDs reject an op that neither reads nor writes.
-  let result: number = op.ops.length === 0 ? -Errno.EINVAL : 0
+  let result = 0
   for (const request of inputsOf(op, data)) {
     try {
-      if (errno !== undefined) throw new CommandError(-errno, 'injected fault')
       const isList = request.step.op === OsdOpCode.PgNls
       // Watch and notify require an existing object.
       if (isWatchStep(request) && draft.content === undefined) throw fail(Errno.ENOENT, 'no such object')
@@ -120,7 +130,8 @@ function execute(context: OpContext, { op, data, client, errno }: ReceivedOp): O
       // Any other error comes from a custom class method; log it for the test's author.
       if (!(error instanceof CommandError)) state.log.append(`${op.oid}: ${inspect(error)}`)
       steps.push({ rval })
-      if ((request.step.flags & OsdOpFlag.FailOk) !== 0) continue
+      // What the test OSD does not support must not pass for a step that has failed in Ceph too.
+      if ((request.step.flags & OsdOpFlag.FailOk) !== 0 && rval !== -Errno.ENOTSUP) continue
       return { result: rval, steps, version: object.version, isModified: false }
     }
   }
@@ -133,6 +144,23 @@ function execute(context: OpContext, { op, data, client, errno }: ReceivedOp): O
   const { version, head } = objects.put(object, draft.content, snaps, draft.modified)
   if (head === undefined) watches.removed(key)
   return { result, steps, version, isModified: true }
+}
+
+/** Returns the errno with which `PrimaryLogPG::do_op()` refuses an op before its first step, whatever the flags of the steps. */
+function refusalOf({ ops, oid, oloc, snapSeq, snaps }: MOSDOp, exists: boolean): number | undefined {
+  const has = (code: number): boolean => ops.some(({ op }) => op === code)
+  const exceeds = (name: string, limit: number): boolean => encodeByteString(name).length > limit
+  if (has(OsdOpCode.PgNls)) return undefined
+  if (ops.length === 0 || oid === '') return Errno.EINVAL
+  if (exceeds(oid, MAX_NAME_BYTES) || exceeds(oloc.key, MAX_NAME_BYTES) || exceeds(oloc.nspace, MAX_NAMESPACE_BYTES)) {
+    return Errno.ENAMETOOLONG
+  }
+  if (ops.some(isWrite)) {
+    const isNewestFirst = snaps.every((snap, i) => (i === 0 ? snap <= snapSeq : snap < snaps[i - 1]!))
+    return isNewestFirst ? undefined : Errno.EINVAL
+  }
+  // A class method may create the object, and a removed object may still have clones to list.
+  return exists || has(OsdOpCode.Call) || has(OsdOpCode.ListSnaps) ? undefined : Errno.ENOENT
 }
 
 function inputsOf({ ops }: MOSDOp, data: Uint8Array): readonly StepInput[] {
@@ -155,7 +183,7 @@ function listObjects({ state }: OpContext, { oloc, pgid }: MOSDOp, { step, input
   const { map } = state.osdmap
   const { count } = decode(pgNlsUnion, step.union.subarray(0, pgNlsUnion.min))
   const from = decode(hobjectCodec, input)
-  const all = state.objects.in(oloc.pool).flatMap(({ name }) => {
+  const all = state.objects.withClones(oloc.pool).flatMap(({ name }) => {
     const { pool, nspace, key, oid } = name
     if (oloc.nspace !== ALL_NAMESPACES && oloc.nspace !== nspace) return []
     const { hash, pg } = osdMapObjectToPg(map, { pool, name: oid, key, namespace: nspace })!

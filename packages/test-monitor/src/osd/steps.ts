@@ -48,13 +48,20 @@ export interface Draft {
   readonly object: StoredObject
   readonly snapid: bigint
   /** Modification time that the client sent with the op. */
-  readonly now: Utime
+  readonly mtime: Utime
   readonly classes: ReadonlyMap<string, ClassMethod>
   readonly classContext: ClassMethodContext
   /** Looks up another object in the cluster's store. */
   readonly find: (name: ObjectName) => StoredObject
-  /** Current content of the object; undefined if the object does not exist. */
+  /**
+   * Content before the op; undefined if the store has no such object. An OSD reads xattrs and omap from its store, which gets the
+   * changes of an op only after the last step.
+   */
+  readonly stored: ObjectContent | undefined
+  /** Content after the steps so far; undefined if the object does not exist. */
   content: ObjectContent | undefined
+  /** Whether the op has last set omap entries or cleared the omap. An OSD knows a cleared omap to be empty without its store. */
+  omapChange?: 'set' | 'cleared'
   /** Ranges of the data that the steps have touched. */
   readonly modified: ByteRange[]
 }
@@ -74,6 +81,8 @@ type Step = (draft: Draft, request: StepInput) => StepOutput | undefined
 
 /** Maximum number of omap entries per request (`osd_max_omap_entries_per_request`). */
 const MAX_OMAP_ENTRIES = 1024
+/** Maximum length of an xattr name in bytes (`osd_max_attr_name_len`). */
+const MAX_XATTR_NAME_BYTES = 100
 const NO_BYTES = Buffer.alloc(0)
 
 /** Decodes the `ceph_osd_op` union of a step, ignoring the padding after its fields. */
@@ -85,12 +94,35 @@ const existing = ({ content }: Draft): ObjectContent => {
   return content
 }
 
+function storedContent({ stored }: Draft): ObjectContent {
+  if (stored === undefined) throw fail(Errno.ENOENT, 'no such object')
+  return stored
+}
+
+/** Returns the omap and its header as the reads of an op see them. */
+const visibleOmap = ({ stored, omapChange, mtime }: Draft): Pick<ObjectContent, 'omap' | 'omapHeader'> =>
+  stored === undefined || omapChange === 'cleared' ? emptyContent(mtime) : stored
+
+/** Returns the sorted omap entries for a listing. */
+function listedOmap(draft: Draft): readonly (readonly [string, Uint8Array])[] {
+  // Ceph's reply depends on the release and on the object store.
+  if (draft.omapChange === 'set') throw fail(Errno.ENOTSUP, 'a listing of the omap after a change in the same op')
+  return [...visibleOmap(draft).omap].sort(([a], [b]) => compareUtf8(a, b))
+}
+
+/** Returns the data as the reads of an op see it. */
+function visibleData(draft: Draft): Buffer {
+  // Ceph reads the old data with the new size and digest, and may take the mismatch for a damaged object.
+  if (draft.modified.length > 0) throw fail(Errno.ENOTSUP, 'a read of the data after a change in the same op')
+  return dataOf(draft)
+}
+
 /**
  * Applies changes to the working copy and updates its mtime, creating the object if it does not exist.
  * @param touched the range in which `changed.data` was written
  */
 function change(draft: Draft, changed: Partial<ObjectContent> = {}, touched = ALL_BYTES): undefined {
-  const { now: mtime } = draft
+  const { mtime } = draft
   if (changed.data !== undefined && changed.data !== draft.content?.data) draft.modified.push(touched)
   draft.content = { ...(draft.content ?? emptyContent(mtime)), mtime, ...changed }
   return undefined
@@ -109,7 +141,7 @@ function readExtent(
 ): { readonly offset: number; readonly length: number; readonly data: Buffer } {
   const { offset: from, length } = argsOf(extentUnion, request)
   const offset = Number(from)
-  const data = existing(draft).data.subarray(offset, length === 0n ? undefined : offset + Number(length))
+  const data = visibleData(draft).subarray(offset, length === 0n ? undefined : offset + Number(length))
   return { offset, length: data.length, data }
 }
 
@@ -166,11 +198,12 @@ const comparisons: ReadonlyMap<number, (order: number) => boolean> = new Map([
 /** Executes CmpXattr: compares the operand with the stored xattr, as a string or as a decimal number. */
 const compareXattr: Step = (draft, request) => {
   const [name, value, { cmpOp, cmpMode }] = xattrOf(request)
-  const own = existing(draft).xattrs.get(name) ?? NO_BYTES
+  const own = storedContent(draft).xattrs.get(name) ?? NO_BYTES
   const number = (bytes: Uint8Array): bigint => {
     const text = Buffer.from(bytes).toString('latin1')
-    if (!/^\d*$/.test(text)) throw fail(Errno.EINVAL, `${name} is not a number`)
-    return BigInt(text)
+    const digits = /^\d*/.exec(text)![0]
+    if (digits === '' && text !== '') throw fail(Errno.EINVAL, `${name} is not a number`)
+    return BigInt(digits)
   }
   const order =
     cmpMode === CmpXattrMode.U64
@@ -187,9 +220,6 @@ function check(cmpOp: number, order: number): void {
 /** Seed of CRC32C checksums. */
 const CRC_SEED = 0xffffffff
 
-const sorted = (omap: ReadonlyMap<string, Uint8Array>): readonly (readonly [string, Uint8Array])[] =>
-  [...omap].sort(([a], [b]) => compareUtf8(a, b))
-
 /** Returns one page of omap entries, and whether more follow. */
 function pageOf<T>(entries: readonly T[], maxReturn: bigint): { readonly page: readonly T[]; readonly more: boolean } {
   const limit = maxReturn > BigInt(MAX_OMAP_ENTRIES) ? MAX_OMAP_ENTRIES : Number(maxReturn)
@@ -203,11 +233,7 @@ const without = <V>(map: ReadonlyMap<string, V>, keys: Iterable<string>): Readon
 }
 
 const steps: Readonly<Record<number, Step>> = {
-  [OsdOpCode.Read](draft, request) {
-    const { offset, length } = extentOf(request)
-    const { data } = existing(draft)
-    return { output: data.subarray(offset, length === 0 ? data.length : offset + length) }
-  },
+  [OsdOpCode.Read]: (draft, request) => ({ output: readExtent(draft, request).data }),
   [OsdOpCode.Stat](draft) {
     const { data, mtime } = existing(draft)
     return { output: encode(statOutput, { size: BigInt(data.length), mtime }) }
@@ -222,7 +248,7 @@ const steps: Readonly<Record<number, Step>> = {
   },
   [OsdOpCode.Checksum](draft, request) {
     const { offset, length, chunkSize, type } = argsOf(checksumUnion, request)
-    const all = existing(draft).data
+    const all = visibleData(draft)
     const isWhole = offset === 0n && length === 0n
     if (!isWhole && offset >= all.length) return undefined
     const end = isWhole ? all.length : Number(offset + length)
@@ -237,7 +263,7 @@ const steps: Readonly<Record<number, Step>> = {
   },
   [OsdOpCode.CmpExt](draft, request) {
     const { offset } = extentOf(request)
-    const data = resized(dataOf(draft), offset + request.input.length).subarray(offset)
+    const data = resized(visibleData(draft), offset + request.input.length).subarray(offset)
     const other = data.findIndex((byte, i) => byte !== request.input[i])
     if (other >= 0) throw new CommandError(-FIRST_MISMATCH - other, 'extent mismatch')
     return undefined
@@ -262,26 +288,25 @@ const steps: Readonly<Record<number, Step>> = {
   },
   [OsdOpCode.OmapGetKeys](draft, { input }) {
     const { startAfter, maxReturn } = decode(omapGetKeysInput, input)
-    const entries = sorted(existing(draft).omap).filter(([key]) => isAfter(key, startAfter))
+    const entries = listedOmap(draft).filter(([key]) => isAfter(key, startAfter))
     const { page, more } = pageOf(entries, maxReturn)
     return { output: encode(omapGetKeysOutput, { keys: page.map(([key]) => key), more }) }
   },
   [OsdOpCode.OmapGetVals](draft, { input }) {
     const { startAfter, maxReturn, filterPrefix } = decode(omapGetValsInput, input)
-    const entries = sorted(existing(draft).omap).filter(
-      ([key]) => isAfter(key, startAfter) && key.startsWith(filterPrefix)
-    )
+    const entries = listedOmap(draft).filter(([key]) => isAfter(key, startAfter) && key.startsWith(filterPrefix))
     const { page, more } = pageOf(entries, maxReturn)
     return { output: encode(omapGetValsOutput, { values: new Map(page), more }) }
   },
-  [OsdOpCode.OmapGetHeader]: draft => ({ output: existing(draft).omapHeader }),
+  [OsdOpCode.OmapGetHeader]: draft => ({ output: visibleOmap(draft).omapHeader }),
   [OsdOpCode.OmapGetValsByKeys](draft, { input }) {
-    const { omap } = existing(draft)
+    const { omap } = visibleOmap(draft)
     const found = [...decode(keySet, input)].flatMap(key => (omap.has(key) ? [[key, omap.get(key)!] as const] : []))
     return { output: encode(valuesByKey, new Map(found)) }
   },
   [OsdOpCode.OmapCmp](draft, { input }) {
-    const { omap } = existing(draft)
+    existing(draft)
+    const { omap } = draft.omapChange === 'set' ? storedContent(draft) : visibleOmap(draft)
     for (const [key, { value, cmpOp }] of decode(omapCmpInput, input)) {
       if (![CmpXattrOp.Eq, CmpXattrOp.Gt, CmpXattrOp.Lt].some(known => known === cmpOp)) {
         throw fail(Errno.EINVAL, `no comparison ${cmpOp}`)
@@ -292,11 +317,11 @@ const steps: Readonly<Record<number, Step>> = {
   },
   [OsdOpCode.GetXattr](draft, request) {
     const [name] = xattrOf(request)
-    const output = existing(draft).xattrs.get(name)
+    const output = storedContent(draft).xattrs.get(name)
     if (output === undefined) throw fail(Errno.ENODATA, `no attribute ${name}`)
     return { output }
   },
-  [OsdOpCode.GetXattrs]: draft => ({ output: encode(valuesByKey, existing(draft).xattrs) }),
+  [OsdOpCode.GetXattrs]: draft => ({ output: encode(valuesByKey, storedContent(draft).xattrs) }),
   [OsdOpCode.CmpXattr]: compareXattr,
   [OsdOpCode.Write](draft, request) {
     return write(draft, extentOf(request).offset, request.input)
@@ -341,7 +366,7 @@ const steps: Readonly<Record<number, Step>> = {
     const content = contentAt(draft.object, argsOf(rollbackUnion, request).snapid)
     // A head that still serves the snapshot is left alone.
     if (content === draft.content) return undefined
-    return content === undefined ? remove(draft) : change(draft, { ...content, mtime: draft.now })
+    return content === undefined ? remove(draft) : change(draft, { ...content, mtime: draft.mtime })
   },
   [OsdOpCode.CopyFrom](draft, request) {
     const { snapid } = argsOf(copyFromUnion, request)
@@ -356,20 +381,31 @@ const steps: Readonly<Record<number, Step>> = {
   [OsdOpCode.OmapSetVals](draft, { input }) {
     // Copied, because the values are views of the receive buffer.
     const values = Array.from(decode(valuesByKey, input), ([key, value]) => [key, Buffer.from(value)] as const)
+    draft.omapChange = 'set'
     return change(draft, { omap: new Map([...(draft.content?.omap ?? []), ...values]) })
   },
-  [OsdOpCode.OmapSetHeader]: (draft, { input }) => change(draft, { omapHeader: Buffer.from(input) }),
-  [OsdOpCode.OmapClear]: draft => change(draft, { omap: new Map(), omapHeader: (existing(draft), NO_BYTES) }),
+  [OsdOpCode.OmapSetHeader](draft, { input }) {
+    draft.omapChange = 'set'
+    return change(draft, { omapHeader: Buffer.from(input) })
+  },
+  [OsdOpCode.OmapClear](draft) {
+    existing(draft)
+    draft.omapChange = 'cleared'
+    return change(draft, { omap: new Map(), omapHeader: NO_BYTES })
+  },
   [OsdOpCode.OmapRmKeys]: (draft, { input }) =>
     change(draft, { omap: without(existing(draft).omap, decode(keySet, input)) }),
   [OsdOpCode.OmapRmKeyRange](draft, { input }) {
     const { omap } = existing(draft)
+    // BlueStore removes only the keys that were stored before the op, and MemStore removes all.
+    if (draft.omapChange === 'set') throw fail(Errno.ENOTSUP, 'a removal of a range after a change in the same op')
     const { from, to } = decode(omapRmKeyRangeInput, input)
     const inside = [...omap.keys()].filter(key => compareUtf8(key, from) >= 0 && compareUtf8(key, to) < 0)
     return change(draft, { omap: without(omap, inside) })
   },
   [OsdOpCode.SetXattr](draft, request) {
-    const [name, value] = xattrOf(request)
+    const [name, value, { nameLen }] = xattrOf(request)
+    if (nameLen > MAX_XATTR_NAME_BYTES) throw fail(Errno.ENAMETOOLONG, 'the xattr name is too long')
     return change(draft, { xattrs: new Map([...(draft.content?.xattrs ?? []), [name, value]]) })
   },
   [OsdOpCode.RmXattr](draft, request) {
@@ -387,7 +423,7 @@ const steps: Readonly<Record<number, Step>> = {
     const input = toBuffer(request.input.subarray(classLen + methodLen))
     const { output = NO_BYTES, object } = method(input, draft.content, draft.classContext)
     if (object === null) remove(draft)
-    else if (object !== undefined) change(draft, { ...defined(object), mtime: draft.now })
+    else if (object !== undefined) change(draft, { ...defined(object), mtime: draft.mtime })
     return { output }
   }
 }

@@ -1,14 +1,13 @@
 import { ServiceId } from '@cephwire/auth'
 import { Errno, formatEntityAddr } from '@cephwire/codec'
-import { osdMapPgToOsds, PoolFlag } from '@cephwire/maps'
+import { CRUSH_ITEM_NONE, osdMapPgToOsds, PoolFlag } from '@cephwire/maps'
 import { decodeFront, encodeMessage, MCommand, MCommandReply, MOSDMap, MOSDOp } from '@cephwire/messages'
-import { OSD_OP_MODE_WR, OsdFlag, OsdOpCode } from '@cephwire/messages/internal/osd-ops'
+import { OsdFlag, OsdOpCode } from '@cephwire/messages/internal/osd-ops'
 import { checkOptions, copyOptions } from '@cephwire/internal'
 import { DaemonPort } from '../connection/daemon-port.js'
 import { osdMapsMessage } from '../services/osd/map-message.js'
-import { executeOp } from './execute-op.js'
+import { executeOp, isWrite } from './execute-op.js'
 import type { EntityAddr } from '@cephwire/codec'
-import type { OsdStep } from '@cephwire/messages'
 import type { Connection, Message } from '@cephwire/messenger'
 import type { DaemonContext } from '../connection/daemon-port.js'
 import type { OpContext } from './execute-op.js'
@@ -47,6 +46,8 @@ export class TestOsd implements AsyncDisposable {
   readonly #port: DaemonPort
   #faults: OsdFaults = {}
   #served = 0
+  /** Ends the delays of ops when the OSD stops. */
+  #stopped = new AbortController()
   #unsubscribe = (): void => undefined
 
   /** @internal Use createTestCluster({ osds }). */
@@ -88,6 +89,7 @@ export class TestOsd implements AsyncDisposable {
   /** Starts listening and marks the OSD up in the osdmap. Does nothing if already running. */
   async start(): Promise<void> {
     if (this.running) return
+    this.#stopped = new AbortController()
     await this.#port.open()
     const { state } = this.#context
     state.osdmap.osdUp(this.id, this.#port.addrs)
@@ -101,6 +103,7 @@ export class TestOsd implements AsyncDisposable {
   async stop(): Promise<void> {
     if (!this.running) return
     this.#unsubscribe()
+    this.#stopped.abort()
     await this.#port.close()
     this.#context.state.osdmap.osdDown(this.id)
   }
@@ -117,7 +120,7 @@ export class TestOsd implements AsyncDisposable {
       connection.send({ ...encodeMessage(MCommandReply, { r: -Errno.EINVAL, rs }), tid })
     }
     if (message.type !== MOSDOp.type) return
-    if (delay !== undefined) await this.#context.state.time.clock.sleep(delay)
+    if (delay !== undefined) await this.#context.state.time.clock.sleep(delay, { signal: this.#stopped.signal })
     if (silent === true) return
     const op = decodeFront(MOSDOp, message)
     const { epoch } = this.#context.state.osdmap
@@ -129,15 +132,17 @@ export class TestOsd implements AsyncDisposable {
   }
 
   /**
-   * Returns whether this OSD serves an op. Misdirected ops and writes to a full pool are dropped without a reply: the
-   * client waits for a new osdmap.
+   * Returns whether this OSD serves an op. Misdirected ops, ops for a PG below `min_size` and writes to a full pool
+   * are dropped without a reply: the client waits for a new osdmap.
    */
   #shouldServe(op: MOSDOp): boolean {
     const { pgid } = op.pgid
     const { map } = this.#context.state.osdmap
-    if (!map.pools.has(pgid.pool)) return false
+    const pool = map.pools.get(pgid.pool)
+    if (pool === undefined) return false
     if (this.#lacksSpace(op) && (op.flags & OsdFlag.FullTry) === 0) return false
     const { acting, actingPrimary } = osdMapPgToOsds(map, pgid)
+    if (acting.filter(osd => osd !== CRUSH_ITEM_NONE).length < pool.minSize) return false
     const isReplicaRead = (op.flags & (OsdFlag.BalanceReads | OsdFlag.LocalizeReads)) !== 0 && !op.ops.some(isWrite)
     return actingPrimary === this.id || (isReplicaRead && acting.includes(this.id))
   }
@@ -167,8 +172,6 @@ export class TestOsd implements AsyncDisposable {
     connection.send(encodeMessage(MOSDMap, osdMapsMessage(state, connection.peer.features, peerEpoch)))
   }
 }
-
-const isWrite = ({ op }: OsdStep): boolean => (op & OSD_OP_MODE_WR) !== 0
 
 const { Delete, Truncate, OmapClear, OmapRmKeys, RmXattr, Watch } = OsdOpCode
 const ALLOWED_WHEN_FULL = new Set<number>([Delete, Truncate, OmapClear, OmapRmKeys, RmXattr, Watch])

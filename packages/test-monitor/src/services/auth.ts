@@ -231,6 +231,7 @@ const handleAuth = onMessage(
   MAuth,
   (session, { protocol, authPayload, monmapEpoch }, message) => {
     const step = session.auth.message({ protocol, payload: authPayload, features: session.features })
+    session.loadCaps()
     const { result, globalId, payload: resultBl, finished } = step
     session.reply(message, MAuthReply, { protocol: step.protocol, result, globalId, resultBl, resultMsg: '' })
     if (finished && monmapEpoch < session.monitor.cluster.state.monmap.epoch) sendMonMap(session)

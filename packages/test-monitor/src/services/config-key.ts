@@ -36,7 +36,7 @@ const list: CommandHandler = ({ cluster, format }) => ({
 })
 
 /** Returns whether a value is printable ASCII. `config-key dump` shows other values as a placeholder. */
-const isText = (value: Uint8Array): boolean => value.every(byte => byte >= 0x20 && byte < 0x7f)
+const isText = (value: Uint8Array): boolean => /^[\t\n -~]*$/.test(Buffer.from(value).toString('latin1'))
 
 const shown = (value: Uint8Array): string =>
   isText(value) ? Buffer.from(value).toString('latin1') : `<<< binary blob of length ${value.length} >>>`

@@ -155,7 +155,7 @@ export class MonSession implements SessionInfo {
   #commandsInFlight = 0
   #inputInFlight = 0
   #onCapacity: (() => void) | undefined
-  #caps = MonCap.nothing
+  #caps: MonCap | undefined
 
   /** @internal */
   constructor({ monitor, connection, auth, faults, kinds }: MonSessionInit) {
@@ -165,6 +165,7 @@ export class MonSession implements SessionInfo {
     this.faults = faults
     this.features = connection.peer.features
     this.subs = new Subscriptions(this, kinds)
+    this.loadCaps()
   }
 
   /** Signal that is aborted when the peer disconnects. */
@@ -231,13 +232,20 @@ export class MonSession implements SessionInfo {
     return this.connection.protocol
   }
 
-  /** The entity's current monitor caps from the auth database: none before authentication, `allow *` without cephx. */
+  /**
+   * The monitor caps that the entity had when it authenticated: none before that, `allow *` without cephx. As in Ceph, `auth caps`
+   * and `auth rm` affect only later sessions.
+   */
   get caps(): MonCap {
-    if (!this.authenticated) return MonCap.nothing
-    if (this.auth.method === AuthMethod.None || this.entity.type === EntityType.Mon) return MonCap.allowAll
+    return this.#caps ?? MonCap.nothing
+  }
+
+  /** @internal Reads the caps from the auth database, if the peer has just authenticated. */
+  loadCaps(): void {
+    if (!this.authenticated || this.#caps !== undefined) return
+    const isTrusted = this.auth.method === AuthMethod.None || this.entity.type === EntityType.Mon
     const text = this.monitor.cluster.state.auth.get(this.entity)?.caps.get('mon') ?? ''
-    if (this.#caps.text !== text) this.#caps = new MonCap(text)
-    return this.#caps
+    this.#caps = isTrusted ? MonCap.allowAll : new MonCap(text)
   }
 
   isCapable(service: string, perm: string): boolean {

@@ -114,8 +114,8 @@ export class ClusterState {
     this.quorum = new QuorumState(this.monmap, this.time, notify)
     this.auth = new AuthState(keyType, random, this.time, notify)
     this.configKey = new ConfigKeyState(notify)
-    this.config = new ConfigState(notify)
     this.osdmap = new OsdMapState(initialOsdMap(this.fsid, now), this.time, notify)
+    this.config = new ConfigState(this.osdmap, notify)
     const mgrMapFields = { ...initialMgrMap, flags: undefined, forceDisabledModules: undefined }
     this.mgrmap = new MapState('mgrmap', mgrMapCodec, initialMgrMap, mgrMapFields, notify)
     this.fsmap = new MapState('fsmap', fsMapCodec, initialFsMap, { ...initialFsMap, btime: undefined }, notify)

@@ -1,10 +1,13 @@
 import { formatAuthEntity } from '@cephwire/auth'
-import { entityTypeName } from '@cephwire/codec'
+import { decode, EntityType, entityTypeName } from '@cephwire/codec'
 import { toBytes } from '@cephwire/codec/internal'
 import { copyBuffer } from '@cephwire/internal'
+import { crushMapCodec } from '@cephwire/maps'
+import { crushDistance } from '@cephwire/maps/internal'
 import type { AuthEntity } from '@cephwire/auth'
 import type { Notify } from './change-feed.js'
 import type { BytesLike } from '@cephwire/codec'
+import type { OsdMapState } from './osdmap-state.js'
 
 /** One option value in the centralized configuration database. */
 export interface ConfigEntry {
@@ -17,11 +20,13 @@ export interface ConfigEntry {
 /** The centralized configuration database. Every change increments its version. */
 export class ConfigState {
   readonly #notify: Notify
+  readonly #osdmap: OsdMapState
   readonly #entries = new Map<string, ConfigEntry>()
   #version = 1
 
   /** @internal */
-  constructor(notify: Notify) {
+  constructor(osdmap: OsdMapState, notify: Notify) {
+    this.#osdmap = osdmap
     this.#notify = notify
   }
 
@@ -50,18 +55,29 @@ export class ConfigState {
     return removed
   }
 
-  /** Returns the effective options of an entity on a host. More specific sections override more general ones. */
+  /**
+   * Returns the effective options of an entity on a host. More specific sections and masks override more general ones. A mask
+   * matches the CRUSH ancestors of the OSD, or else of the host. So `host:` matches only OSDs, as in Ceph.
+   */
   effective(entity: AuthEntity, hostname = ''): Map<string, ConfigEntry> {
     const sections = sectionsOf(entity)
-    const found = new Map<string, { readonly weight: number; readonly entry: ConfigEntry }>()
-    for (const entry of this.entries) {
+    const item = entity.type === EntityType.Osd ? formatAuthEntity(entity) : hostname
+    const matches = this.entries.flatMap(entry => {
       const [section = '', ...masks] = entry.who.split('/')
-      const weight = sections.indexOf(section)
-      if (weight < 0 || masks.some(mask => mask !== `host:${hostname}`)) continue
-      const better = 2 * weight + (masks.length > 0 ? 1 : 0)
-      if (better >= (found.get(entry.name)?.weight ?? -1)) found.set(entry.name, { weight: better, entry })
-    }
-    return new Map([...found].map(([name, { entry }]) => [name, entry]))
+      const distances = masks.map(mask => this.#distance(item, mask))
+      if (!sections.includes(section) || !distances.every(distance => distance !== undefined)) return []
+      return [{ entry, rank: sections.indexOf(section), distance: Math.min(Number.MAX_SAFE_INTEGER, ...distances) }]
+    })
+    matches.sort((a, b) => a.rank - b.rank || b.distance - a.distance)
+    return new Map(matches.map(({ entry }) => [entry.name, entry]))
+  }
+
+  /** Returns the type id of the item's CRUSH ancestor that a mask names, or undefined if it has no such ancestor. */
+  #distance(item: string, mask: string): number | undefined {
+    const [type = '', name = ''] = mask.split(':')
+    const crush = decode(crushMapCodec, this.#osdmap.map.crush)
+    const id = [...crush.nameMap].find(([, known]) => known === item)?.[0]
+    return id === undefined || name === item ? undefined : crushDistance(crush, id, [[type, name]])
   }
 
   #changed(): void {

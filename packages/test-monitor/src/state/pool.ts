@@ -152,13 +152,28 @@ export function changedPool(base: PgPool, changed: PoolFields, now: Utime): PgPo
   }
 }
 
-/** Creates a `pg_pool_t`, by default with three replicas and 32 PGs. */
-export function newPool({ pgNum = 32, type = 'replicated', ...given }: PoolFields, now: Utime): PgPool {
+/**
+ * Returns the default `min_size` for a replica count: half of it, rounded up, as with `osd_pool_default_min_size` 0.
+ */
+export function defaultMinSize(size: number): number {
+  return size - Math.floor(size / 2)
+}
+
+/**
+ * Creates a `pg_pool_t`, by default with three replicas and 32 PGs.
+ * @param osds number of OSDs in the cluster. It limits the default `min_size`, so that a cluster with one OSD serves I/O.
+ */
+export function newPool(
+  { pgNum = 32, type = 'replicated', size = 3, ...given }: PoolFields,
+  now: Utime,
+  osds: number
+): PgPool {
+  const minSize = type === 'erasure' ? size - 1 : defaultMinSize(size)
   const base = createPgPool({
     createTime: now,
     flags: PoolFlag.HASHPSPOOL,
-    size: 3,
-    minSize: 2,
+    size,
+    minSize: osds === 0 ? minSize : Math.min(minSize, osds),
     objectHash: RJENKINS,
     pgAutoscaleMode: 2,
     cacheTargetDirtyRatioMicro: 400_000,

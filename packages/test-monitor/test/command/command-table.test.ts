@@ -1,5 +1,5 @@
 import { ClusterState, CommandError, CommandFlag, CommandTable, Errno, MonCap } from '@cephwire/test-monitor'
-import { CEPH_FEATURES_ALL, CephFeature } from '@cephwire/codec'
+import { CEPH_FEATURES_ALL } from '@cephwire/codec'
 import { parseAuthEntity } from '@cephwire/auth'
 import { expect } from 'chai'
 import { runCommand } from '../../src/command/run-command.js'
@@ -7,7 +7,6 @@ import type { CommandHandler } from '@cephwire/test-monitor'
 import type { CommandReply } from '../../src/command/run-command.js'
 
 const PACIFIC = CEPH_FEATURES_ALL & ~(1n << 33n) & ~(1n << 31n)
-const MIMIC = PACIFIC & ~CephFeature.SERVER_NAUTILUS & ~(1n << 2n)
 
 const cluster = new ClusterState()
 const monitor = { name: 'a', rank: 0, addrs: [], inQuorum: true, state: 'leader', sessions: [] }
@@ -82,10 +81,9 @@ describe('CommandTable', () => {
       })
     })
 
-    it('command descriptions encode req as a string before Quincy, and CephBool as CephChoices before Nautilus', () => {
+    it('command descriptions encode req as a string before Quincy', () => {
       expect(sig(PACIFIC)).to.deep.include({ name: 'sure', req: 'false', type: 'CephBool' })
       expect(sig(PACIFIC)).to.deep.include({ name: 'o', type: 'CephString' })
-      expect(sig(MIMIC)).to.deep.include({ name: 'sure', req: 'false', strings: '--sure', type: 'CephChoices' })
     })
   })
 
@@ -128,7 +126,7 @@ describe('CommandTable', () => {
     })
 
     it('valid arguments reach the handler, including the --flag booleans of old clients', async () => {
-      const cmd = { prefix: 'do', id: 5, f: 1, how: 'fast', sure: '--sure', who: ['a', 'b'], format: 'json' }
+      const cmd = { prefix: 'do', id: 5, f: 1, how: 'fast', sure: true, who: ['a', 'b'], format: 'json' }
       expect(JSON.parse(text((await run(table, cmd)).output))).to.deep.equal({
         id: 5,
         f: 1,

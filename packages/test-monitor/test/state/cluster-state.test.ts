@@ -98,6 +98,17 @@ describe('ClusterState', () => {
   })
 
   describe('#config', () => {
+    it('a mask matches the CRUSH ancestors of an OSD or of the host of a client, but not that host itself', () => {
+      const { config, osdmap } = new ClusterState()
+      osdmap.osdUp(0, [])
+      for (const who of ['global', 'global/host:host-0', 'global/root:default']) config.set(who, 'x', who)
+      const winner = (entity: string, host: string): unknown =>
+        config.effective(parseAuthEntity(entity), host).get('x')?.who
+      expect(winner('osd.0', '')).to.equal('global/host:host-0')
+      expect(winner('client.a', 'host-0')).to.equal('global/root:default')
+      expect(winner('client.a', 'elsewhere')).to.equal('global')
+    })
+
     it('config.effective() prefers the most specific section', () => {
       const { config } = new ClusterState()
       for (const who of ['client.rgw.a', 'client.rgw', 'client', 'global', 'client/host:h']) config.set(who, who, who)
@@ -105,7 +116,6 @@ describe('ClusterState', () => {
       const effective = config.effective(parseAuthEntity('client.rgw.a'))
       expect(effective.get('x')?.value).to.equal('client.rgw')
       expect([...effective.keys()]).to.have.members(['client.rgw.a', 'client.rgw', 'client', 'global', 'x'])
-      expect(config.effective(parseAuthEntity('client.b'), 'h').has('client/host:h')).to.equal(true)
       expect(config.effective(parseAuthEntity('osd.1')).get('x')?.value).to.equal('global')
     })
   })

@@ -35,8 +35,9 @@ function add({ cluster, args }: CommandContext, addr: string): CommandResult {
 const change =
   (op: string): CommandHandler =>
   context => {
-    if (context.args.has('the test monitor does not support blocklisting address ranges'))
-      throw fail(Errno.ENOTSUP, 'a test monitor shuts out no ranges of addresses')
+    if (context.args.has('range')) {
+      throw fail(Errno.ENOTSUP, 'the test monitor does not support blocklisting address ranges')
+    }
     const addr = parseClientAddr(context.args.string('addr'))
     if (context.args.string(op) === 'add') return add(context, addr)
     const removed = context.cluster.osdmap.blocklistRemove(addr)

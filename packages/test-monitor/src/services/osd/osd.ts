@@ -2,6 +2,7 @@ import { CephFeature, decode, encode, Errno, haveFeature } from '@cephwire/codec
 import {
   createOsdMapIncremental,
   crushMapCodec,
+  crushMapToJson,
   formatOsdMap,
   OsdMapFlag,
   osdMapFlagNames,
@@ -13,7 +14,7 @@ import { parseCephRelease } from '@cephwire/maps/internal'
 import { MMonGetOSDMap, MOSDMap } from '@cephwire/messages'
 import { commandsOf } from '../../command/command-table.js'
 import { fail } from '../../errors.js'
-import { asJson, formatTimespan, jsonLine } from '../../format.js'
+import { asJson, formatJson, formatTimespan, jsonLine } from '../../format.js'
 import { PACIFIC } from '../../state/initial-maps.js'
 import { buildMaps, MAX_MAPS } from './map-message.js'
 import { osdTree } from './osd-tree.js'
@@ -64,6 +65,14 @@ const getMap: CommandHandler = context => {
 const listRules: CommandHandler = ({ cluster: { osdmap }, json }) => {
   const names = [...decode(crushMapCodec, osdmap.map.crush).ruleNameMap.values()]
   return { output: json ? names : names.map(name => `${name}\n`).join('') }
+}
+
+const dumpRules: CommandHandler = ({ cluster: { osdmap }, args, format }) => {
+  const { rules } = crushMapToJson(decode(crushMapCodec, osdmap.map.crush))
+  const name = args.string('name', '')
+  const dumped = name === '' ? rules : rules.find(rule => rule.rule_name === name)
+  if (dumped === undefined) throw fail(Errno.ENOENT, `unknown crush rule '${name}'`)
+  return { output: `${formatJson(asJson(dumped), { pretty: format !== 'json' })}\n` }
 }
 
 /** CEPH_OSDMAP_SEMIHIDDEN_FLAGS: flags that are always set since Pacific, and that summaries omit. */
@@ -209,6 +218,11 @@ export const osdService: Service = {
       output: versionCounts(cluster, countOsds(cluster.osdmap.map).up)
     })),
     read('osd crush rule ls', 'list CRUSH rules', listRules),
+    read(
+      'osd crush rule dump name=name,type=CephString,goodchars=[A-Za-z0-9-_.],req=false',
+      'show one CRUSH rule, or all',
+      dumpRules
+    ),
     read('osd stat', 'show a summary of the OSDs', ({ cluster, json }) => ({
       output: json
         ? osdSummary(cluster.osdmap.map)

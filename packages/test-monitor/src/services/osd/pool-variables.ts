@@ -4,7 +4,7 @@
 import { Errno } from '@cephwire/codec'
 import { fail } from '../../errors.js'
 import { words } from '../../format.js'
-import { fractionOptions } from '../../state/pool.js'
+import { defaultMinSize, fractionOptions } from '../../state/pool.js'
 import type { CommandContext, CommandResult } from '../../command/command-table.js'
 import type { Pool, PoolFields } from '../../state/pool.js'
 
@@ -169,13 +169,6 @@ function sizeChange(pool: Pool, size: number, yesIReallyMeanIt: boolean): PoolFi
 export function checkSize(size: number): number {
   if (size >= 1 && size <= MAX_SIZE) return size
   throw fail(Errno.EINVAL, `pool size must be between 1 and ${MAX_SIZE}`)
-}
-
-/**
- * Returns the default `min_size` for a replica count: half of it, rounded up, as with `osd_pool_default_min_size` 0.
- */
-export function defaultMinSize(size: number): number {
-  return size - Math.floor(size / 2)
 }
 
 function checkMinSize(minSize: number, size: number): number {

@@ -7,7 +7,7 @@ import { CommandError, fail } from '../../errors.js'
 import { asJson, jsonLine } from '../../format.js'
 import { PACIFIC } from '../../state/initial-maps.js'
 import { getQuota, setQuota } from './pool-quotas.js'
-import { checkPgNum, checkSize, defaultMinSize, getVariable, setVariable, variableChoices } from './pool-variables.js'
+import { checkPgNum, checkSize, getVariable, setVariable, variableChoices } from './pool-variables.js'
 import { onMessage } from '../service.js'
 import type { PgPool } from '@cephwire/maps'
 import type { CommandContext, CommandHandler, CommandResult } from '../../command/command-table.js'
@@ -29,7 +29,6 @@ function poolArg({ cluster, args }: CommandContext, arg = 'pool'): Pool {
 }
 
 const ERASURE_SIZE = 4
-const ERASURE_MIN_SIZE = 3
 const numberOptions = ['pg_num_min', 'pg_num_max', 'target_size_bytes', 'target_size_ratio']
 
 /** Handles `osd pool create`. A numeric argument that is missing or 0 selects the default. */
@@ -58,7 +57,6 @@ function create({ cluster, args }: CommandContext): CommandResult {
     pgNum,
     pgpNum,
     size,
-    minSize: isErasure ? ERASURE_MIN_SIZE : defaultMinSize(size),
     type: isErasure ? 'erasure' : 'replicated',
     flags: new Set(['hashpspool', ...(args.bool('bulk') ? ['bulk'] : [])]),
     options: new Map(numberOptions.filter(option => args.has(option)).map(option => [option, args.number(option)])),
@@ -200,6 +198,7 @@ function performPoolOp(osdmap: OsdMapState, request: PoolOpRequest, now: PgPool[
   const key = BigInt(id)
   const pool = osdmap.map.pools.get(key)
   if (op === PoolOpCode.Delete) {
+    if (osdmap.pool(id)?.flags.has('nodelete') === true) return { replyCode: -Errno.EPERM }
     osdmap.removePool(id)
     return SUCCESS
   }
