@@ -246,7 +246,9 @@ describe('wire types', () => {
 
   it('map() names the element type and the key in a duplicate key error', () => {
     const codec = map(string, u8, { max: 9, noun: 'classes' })
-    expect(() => decode(codec, fromHex('02000000 01000000 61 01 01000000 61 02'))).to.throw('Duplicate key "a" among the classes')
+    expect(() => decode(codec, fromHex('02000000 01000000 61 01 01000000 61 02'))).to.throw(
+      'Duplicate key "a" among the classes'
+    )
   })
 
   it('list(), set() and map() reuse one shared instance for empty containers', () => {
