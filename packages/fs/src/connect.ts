@@ -235,7 +235,8 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
       preconnect(rados)
       await readAncestors(client, call, await mountRoot(client, call))
       const cephFs = new CephFs(client)
-      cleanups.push(onAbort(signal, () => void cephFs.destroy()))
+      // The other listeners of the signal run first, so that calls which were given the same signal reject with its reason.
+      cleanups.push(onAbort(signal, () => void Promise.resolve().then(() => cephFs.destroy())))
       return cephFs
     })
   } catch (error) {

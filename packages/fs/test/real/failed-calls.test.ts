@@ -46,6 +46,16 @@ describeWithTestbed(testbed => {
       })
     }
 
+    it('a call that shares the signal of connect() rejects with its reason, and the client closes', async () => {
+      const shutdown = new AbortController()
+      const { signal } = shutdown
+      const fs = await testbed.connect({ signal })
+      const listing = rejection(fs.readdir('/', { signal }))
+      shutdown.abort(new Error('shutdown'))
+      expect(await listing).to.equal(signal.reason)
+      expect(await rejection(fs.readdir('/'))).to.include({ code: 'ERR_CEPH_FS_CLOSED' })
+    })
+
     for (const how of ['fails', 'is aborted']) {
       it(`a download with handle.writeFile() that ${how} can be resumed from the size of the file`, async () => {
         const { fs, dir } = await testbed.begin()

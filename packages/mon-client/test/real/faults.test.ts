@@ -95,7 +95,7 @@ for (const release of releasesUnderTest()) {
       const error = await dump
       expect(replies.map(reply => reply.text().trim())).to.deep.equal(others.map(() => cluster.fsid))
       expect(error.cause).to.be.instanceOf(FrameTooLargeError)
-      expect(error).to.have.property('sessions', 1)
+      expect(error.message).to.include('it is not sent again')
     })
   })
 }
