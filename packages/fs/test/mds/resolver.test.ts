@@ -15,7 +15,7 @@ describe('Resolver', () => {
       return path.path === '' ? Promise.resolve({ inode: {} }) : Promise.reject(new CephFsError(Errno.ENOENT, call))
     }
     const resolver = new Resolver({ request } as unknown as MdsClient, [], () => true)
-    expect(await rejection(resolver.resolve({ syscall: 'stat' } as Call, '/A'.repeat(2000)))).to.include({
+    expect(await rejection(resolver.resolve({ syscall: 'stat' } as unknown as Call, '/A'.repeat(2000)))).to.include({
       code: 'ENOENT'
     })
     expect(requests).to.equal(4)
