@@ -93,8 +93,9 @@ describe('a flag with an empty value', () => {
       await (await new Rbd(rados).create('rbd/disk', 4096, { features: ['layering'] })).createSnapshot('s')
       const io = fakeIo({ env: { CEPH_CONF: conf } })
       const code = await run(argv, io)
+      // Like Ceph's, `rados getomapval` reports a missing key on stdout.
       if (code !== 0)
-        expect(io.stderr.text(), argv.join(' '))
+        expect(io.stderr.text() || io.stdout.text(), argv.join(' '))
           .to.match(/\w/)
           .and.not.match(/undefined|NaN/)
       const objects: string[] = []
