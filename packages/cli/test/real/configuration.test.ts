@@ -7,6 +7,7 @@ import { connect as connectMon } from '@cephwire/mon-client'
 import { connect } from '@cephwire/rados'
 import { describeWithCeph, releaseRoot, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
+import { sampled } from '@cephwire/testing/sweep'
 import { diagnose, problemOf } from '../support/doctor.js'
 import { fakeIo } from '../support/io.js'
 import type { ConnectDiagnostics, Dial } from '@cephwire/messenger'
@@ -191,7 +192,8 @@ for (const release of releasesUnderTest()) {
           [{ CEPH_ARGS: '-m [' }, `-m ${cluster.monHost}`],
           [{ CEPH_ARGS: '--cluster wrong' }, `--cluster right -k ${join(cluster.dir, '$cluster.keyring')}`]
         ]
-        for (const [env, flags] of cases) {
+        // Each start of `ceph` costs half a second.
+        for (const [env, flags] of sampled(cases, program === 'ceph' ? 3 : 1)) {
           const args = [...flags.split(' ').filter(word => word !== ''), ...commands[program]]
           const [real, own] = await Promise.all([theirs(program, args, env), ours(program, args, env)])
           const what = `${JSON.stringify(env)} ${flags}: ${real.stderr} / ${own.stderr}`

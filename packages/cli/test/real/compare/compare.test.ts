@@ -31,10 +31,14 @@ for (const release of releasesUnderTest()) {
     })
     after(() => cluster.stop())
 
-    for (const group of groups) {
+    // The commands of a group that changes the cluster depend on each other, so a sample has all of them or none.
+    const changing = sampled(
+      groups.filter(group => !group.repeatable),
+      4
+    )
+    for (const group of [...groups.filter(group => group.repeatable), ...changing]) {
       describe(group.title, () => {
-        // The commands of the other groups depend on each other.
-        const commands = sampled(commandsOf(group, release), group.repeatable ? 5 : 1)
+        const commands = sampled(commandsOf(group, release), group.repeatable ? 8 : 1)
         const ahead = new Map<Command, Pair>()
 
         before(async () => {

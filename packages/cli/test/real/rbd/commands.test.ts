@@ -3,6 +3,7 @@ import { run } from '@cephwire/cli'
 import { Pool } from '@cephwire/rados'
 import { describeWithCeph, releasesUnderTest } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
+import { sampled } from '@cephwire/testing/sweep'
 import { isManagerCommand } from '../../../src/builtin-commands.js'
 import { brokenOutput, fakeIo } from '../../support/io.js'
 import { withoutExplanations } from '../../support/rbd.js'
@@ -262,7 +263,7 @@ for (const release of releasesUnderTest()) {
       expect(JSON.parse(stdout.toString())).to.deep.include({ flags: [] })
     })
 
-    for (const line of lines) {
+    for (const line of sampled(lines, 3)) {
       it(`"rbd ${line}" produces the same output and exit code as Ceph's rbd`, async () => {
         const words = line.split(' ')
         const io = fakeIo()

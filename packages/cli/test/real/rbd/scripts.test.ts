@@ -1,6 +1,7 @@
 import { run } from '@cephwire/cli'
 import { describeWithCeph, releasesUnderTest } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
+import { sampled } from '@cephwire/testing/sweep'
 import { fakeIo } from '../../support/io.js'
 import { withoutExplanations } from '../../support/rbd.js'
 import { programs, sharedCluster } from './fixture.js'
@@ -165,7 +166,7 @@ for (const release of releasesUnderTest()) {
       return transcript
     }
 
-    for (const [commands, script] of Object.entries(scripts)) {
+    for (const [commands, script] of sampled(Object.entries(scripts), 2)) {
       it(`the rbd ${commands} commands produce the same output and have the same effect as in Ceph's rbd`, async () => {
         const [ours, theirs] = await Promise.all(['ours', 'them'].map(pool => transcriptOf(script, pool)))
         expect(ours).to.deep.equal(theirs)

@@ -20,7 +20,7 @@ export const groups: readonly Group[] = [
   sessions,
   daemons,
   lines,
-  writes,
+  ...writes,
   files,
   removal
 ]

@@ -1,9 +1,8 @@
 import { binary } from '../binary.js'
 import type { Group } from '../command.js'
 
-/** Commands that modify the cluster. The programs use separate names, or both write the same value. */
-export const writes: Group = {
-  title: 'writes',
+const pools: Group = {
+  title: 'changes of pools',
   repeatable: false,
   commands: [
     'osd pool create {x} 8',
@@ -16,7 +15,14 @@ export const writes: Group = {
     'osd pool application enable {x} rbd',
     'osd pool rename {x} {x}-new',
     'osd pool delete {x}-new',
-    'osd pool delete {x}-new {x}-new --yes-i-really-really-mean-it',
+    'osd pool delete {x}-new {x}-new --yes-i-really-really-mean-it'
+  ]
+}
+
+const osdmap: Group = {
+  title: 'changes of the osdmap',
+  repeatable: false,
+  commands: [
     'osd set noout',
     'osd unset noout -f json',
     'osd set-group noup,noin osd.0 osd.1',
@@ -27,7 +33,14 @@ export const writes: Group = {
     { words: 'osd crush rm {x}', rules: ['bucketId'] },
     'osd erasure-code-profile set {x} k=2 m=1 crush-failure-domain=osd',
     'osd erasure-code-profile get {x} -f json-pretty',
-    'osd erasure-code-profile set {x} k=3 m=1',
+    'osd erasure-code-profile set {x} k=3 m=1'
+  ]
+}
+
+const config: Group = {
+  title: 'changes of the configuration',
+  repeatable: false,
+  commands: [
     'config set client.{x} debug_ms 1',
     'config get client.{x} -f json',
     'config set client.{x} nosuch 1',
@@ -42,7 +55,14 @@ export const writes: Group = {
     { words: ['config-key', 'set', '{x}/empty', ''] },
     { words: ['config-key', 'set', '{x}/words', 'naïve'] },
     'config-key get {x}/none -o {out}',
-    'config-key rm {x}/text',
+    'config-key rm {x}/text'
+  ]
+}
+
+const others: Group = {
+  title: 'changes of keys, and other changes',
+  repeatable: false,
+  commands: [
     { words: ['auth', 'add', 'client.{x}', 'mon', 'allow r'] },
     { words: ['auth', 'caps', 'client.{x}', 'mon', 'allow r', 'osd', 'allow rwx pool=x'], rules: ['secret'] },
     { words: ['auth', 'caps', 'client.{x}', 'mon', 'allow nonsense'] },
@@ -60,3 +80,6 @@ export const writes: Group = {
     'auth import'
   ]
 }
+
+/** Commands that modify the cluster. The programs use separate names, or both write the same value. */
+export const writes: readonly Group[] = [pools, config, osdmap, others]
