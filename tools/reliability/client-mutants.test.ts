@@ -53,7 +53,7 @@ const bugs: readonly Mutant[] = [
   bug(
     'an abandoned connection is closed without a reset',
     'messenger/src/connection.ts',
-    'this.#isClosedGracefully ? undefined : (cause ?? DESTROYED)',
+    'this.#isDelivered ? undefined : (cause ?? DESTROYED)',
     'undefined'
   ),
   bug(
