@@ -24,7 +24,7 @@ import type { MsMode } from '../options.js'
 import type { WaitOptions } from '../call-options.js'
 import type { CommonSessionInit, MonSessionInit } from '../session/mon-connection.js'
 import type { Daemon } from './locate.js'
-import type { DaemonProgress } from '../requests/daemon-progress.js'
+import type { DaemonProgress } from '../daemon-progress.js'
 
 export type DaemonContext = Pick<
   ClientContext,

@@ -4,7 +4,7 @@ import { osdMapPgToOsds, OsdState } from '@cephwire/maps'
 import { onAbort } from '@cephwire/internal'
 import { Waiters } from '../abort.js'
 import { MonClientClosedError, MonSessionError, sanitize, TargetError } from '../errors.js'
-import type { DaemonProgress } from '../requests/daemon-progress.js'
+import type { DaemonProgress } from '../daemon-progress.js'
 import type { EntityAddrvec } from '@cephwire/codec'
 import type { Filesystem, FsMap, MdsInfo, MgrMap, OsdMap } from '@cephwire/maps'
 

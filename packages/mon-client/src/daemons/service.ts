@@ -8,7 +8,7 @@ import { invalidArgument, MonClientClosedError, MonCommandError, sanitize } from
 import { LEAST_CAPS } from '../least-caps.js'
 import { daemonsOf } from './connection.js'
 import { untilReplaced, withActiveMgr } from './locate.js'
-import { DaemonProgress } from '../requests/daemon-progress.js'
+import { DaemonProgress } from '../daemon-progress.js'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
 import type { ClientContext } from '../context.js'
 import type { WaitOptions } from '../call-options.js'

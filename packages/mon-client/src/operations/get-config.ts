@@ -1,6 +1,6 @@
 import { parseAuthEntity } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MConfig, MGetConfig } from '@cephwire/messages'
-import { unreachable } from '../requests/daemon-progress.js'
+import { unreachable } from '../daemon-progress.js'
 import { invalidArgument } from '../errors.js'
 import { defaultMonClientOptions } from '../options.js'
 import { Backoff } from '../session/backoff.js'

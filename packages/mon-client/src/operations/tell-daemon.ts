@@ -4,14 +4,14 @@ import { decodeFront, MCommandReply, MMgrCommandReply } from '@cephwire/messages
 import { FrameIntegrityError } from '@cephwire/messenger'
 import { withTicket } from '../daemons/connection.js'
 import { untilReplaced } from '../daemons/locate.js'
-import { mayRetryDaemon } from '../requests/daemon-progress.js'
+import { mayRetryDaemon } from '../daemon-progress.js'
 import { MonOutcomeUnknownError, MonSessionError, sanitize, TargetError } from '../errors.js'
 import { exchange } from '../session/mon-connection.js'
 import { commandReplyOf } from './command.js'
 import type { Clock, Message, OutgoingMessage } from '@cephwire/messenger'
 import type { DaemonConnector } from '../daemons/connection.js'
 import type { Daemon } from '../daemons/locate.js'
-import type { DaemonProgress } from '../requests/daemon-progress.js'
+import type { DaemonProgress } from '../daemon-progress.js'
 import type { CommandReply, PreparedCommand } from './command.js'
 
 /** A `tell` command for a manager, OSD or MDS. */

@@ -1,7 +1,7 @@
 import { isReadOnly } from '@cephwire/commands/internal'
 import { decodeFront, MCommandReply } from '@cephwire/messages'
 import { withTimeout } from '../abort.js'
-import { DaemonProgress, unreachable } from '../requests/daemon-progress.js'
+import { DaemonProgress, unreachable } from '../daemon-progress.js'
 import { parseTellTarget } from './tell-target.js'
 import { isTransient, MonOutcomeUnknownError } from '../errors.js'
 import { exchange, openDedicatedConnection } from '../session/mon-connection.js'

@@ -4,7 +4,7 @@ import { decodeFront, encodeMessage, MCommand, MCommandReply } from '@cephwire/m
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { DaemonProgress } from '../../src/requests/daemon-progress.js'
+import { DaemonProgress } from '../../src/daemon-progress.js'
 import { MonCommandError, MonOutcomeUnknownError, MonSessionError, MonTimeoutError } from '../../src/errors.js'
 import { tellMonitor } from '../../src/operations/tell.js'
 import { FakeConnection } from '../support/fake-connection.js'
