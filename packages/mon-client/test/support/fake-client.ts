@@ -57,7 +57,9 @@ export class FakeClient {
       { monHost: monHost.join(), config: { no_config_file: 'true', no_mon_config: 'true' }, ...options, hunting },
       {}
     )
-    fake.client = new Client(config, credentials, { clock: fake.clock, random: seeded(1), ...options }, target =>
+    // The probes that explain a timeout dial by themselves, and would reach the real network.
+    const dial = (): Promise<never> => Promise.reject(new Error('ECONNREFUSED'))
+    fake.client = new Client(config, credentials, { clock: fake.clock, random: seeded(1), dial, ...options }, target =>
       fake.#session(target)
     )
     await fake.client.open(new AbortController().signal)
