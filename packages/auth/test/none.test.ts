@@ -65,8 +65,8 @@ describe('authNoneService()', () => {
   })
 })
 
-describe('encode(authHelloCodec, )', () => {
-  it('encode(authHelloCodec, ) encodes the auth methods, then the entity name and global_id', () => {
+describe('authHelloCodec', () => {
+  it('authHelloCodec encodes the auth methods, then the entity name and global_id', () => {
     const hello = encode(authHelloCodec, { methods: [2, 1], entity, globalId: 0x0fn })
     expect(toHex(hello)).to.equal('01020000000200000001000000080000000500000061646d696e0f00000000000000')
     expect(toHex(authNone({ entity, globalId: 0x0fn }).hello([2, 1]))).to.equal(toHex(hello))

@@ -134,6 +134,13 @@ describe('Pool with test OSDs', () => {
     expect(text(await pool.read('b'))).to.equal('012345678')
   })
 
+  it('concurrent writes complete although an OSD drops the connection at every fifth reply', async () => {
+    for (const osd of cluster.osds) osd.faults = { dropReplyEvery: 5 }
+    await Promise.all(Array.from({ length: 7 }, (_, i) => pool.append('concurrent', bytes(`${i}`))))
+    for (const osd of cluster.osds) osd.faults = {}
+    expect(text(await pool.read('concurrent'))).to.equal('0123456')
+  })
+
   it('RadosTimeoutError reports the reason: pool-full, paused, slow or no-primary', async () => {
     const late = async (oid = 'late'): Promise<RadosError> => {
       // Waits for the newest map.

@@ -127,8 +127,11 @@ export class TestOsd implements AsyncDisposable {
     if (op.osdmapEpoch < epoch) this.#sendMaps(connection, op.osdmapEpoch)
     if (!this.#shouldServe(op)) return
     const reply = this.#execute(op, message, connection)
-    if (dropReplyEvery !== undefined && ++this.#served % dropReplyEvery === 0) connection.destroy()
-    else connection.send({ ...reply, tid })
+    if (dropReplyEvery !== undefined && ++this.#served % dropReplyEvery === 0) {
+      // The earlier replies of this tick are still queued. Without them, a client with many ops in flight would never complete one.
+      await connection.flushed()
+      connection.destroy()
+    } else connection.send({ ...reply, tid })
   }
 
   /**

@@ -125,7 +125,7 @@ describe('CommandTable', () => {
       for (const [cmd, status] of cases) expect(await run(table, cmd)).to.include({ code: -22, status })
     })
 
-    it('valid arguments reach the handler, including the --flag booleans of old clients', async () => {
+    it('valid arguments reach the handler', async () => {
       const cmd = { prefix: 'do', id: 5, f: 1, how: 'fast', sure: true, who: ['a', 'b'], format: 'json' }
       expect(JSON.parse(text((await run(table, cmd)).output))).to.deep.equal({
         id: 5,
