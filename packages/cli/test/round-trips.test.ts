@@ -71,7 +71,7 @@ describe('the number of sequential round trips', () => {
     systemClock.now = () => system
     Date.now = () => wall
     ticks = createFakeClock()
-    const { listen, dial } = createMemoryNetwork({ clock: ticks, random: () => 0, latency: [1, 1], window: Infinity })
+    const { listen, dial } = createMemoryNetwork({ clock: ticks, random: () => 0, latency: [1, 1], window: 2 ** 30 })
     cluster = await createTestMonitor({ osds: 1, listen })
     cluster.state.osdmap.addPool('rbd', { size: 1, pgNum: 32 })
     connectClient = () => connect({ monHost: cluster.monHost, key: cluster.adminKey, dial })
