@@ -37,9 +37,9 @@ export class FileState {
   /** Whether the snap context has changed since the file was opened or last written. */
   #hasNewSnapContext = false
   /**
-   * Size up to which the file needs no further quota check. It grows when a size is reported to the MDS, when
-   * `truncate()` has checked the size that is written next, and when growth is offset against space that this client
-   * has freed.
+   * Size up to which the file needs no further quota check. It grows when a size is reported to the MDS, and when growth is
+   * offset against space that this client has freed. Before a file is truncated to be rewritten, its new size is checked as a whole,
+   * and is then accounted too.
    */
   accountedSize: number
   /** Offset up to which the file is to be written. */

@@ -318,8 +318,8 @@ export class Session {
       })
       if (signal.aborted) return connection.destroy()
       this.#connection = connection
-      // Drain again. A file that has got a cap from another rank during the dial no longer reclaims its cap from this
-      // one, so its I/O under the old cap has to complete first.
+      // During the dial, a file may have got a cap from another rank, and is then left out of the reconnect. This MDS would take
+      // the old cap for gone and let other clients use the file, so the I/O that started under that cap has to complete first.
       if (this.mode === 'reconnect') await this.#host.drainIo(this)
       signal.throwIfAborted()
       this.#sendOpen()

@@ -180,8 +180,9 @@ export class Liveness {
   }
 
   /**
-   * With a change in flight, the time counts only from the read receipt. Until then the change may be in the network, and arrive
-   * after the failover. Once it is in the monitor's queue, the monitor discards it when the client resets the connection.
+   * With a change in flight, the time counts only from the ack of a keepalive that was sent after it. Until then the change
+   * may be in the network, and arrive after the failover. Once it is in the monitor's queue, the monitor discards it when
+   * the client resets the connection.
    */
   #hungAt(hasChange: boolean): number {
     const probedAt = this.#monmapProbes?.first ?? Infinity
