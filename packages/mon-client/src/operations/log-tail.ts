@@ -2,14 +2,15 @@
   Reads the end of the cluster log, to confirm that the entries of log() calls were committed.
 
   Before a call sends its entry, it asks for the newest entry of the channel, its marker. Its own entry can only come after the
-  marker, so a search that reaches the marker without finding the entry proves that the entry is missing.
+  marker, so a search that reaches the marker without finding the entry proves that the entry is missing. The exception is a lost session:
+  the request for the marker is then resent, and its reply may be newer than an entry that the old session has delivered.
 */
 import { MonCommandError } from '../errors.js'
 import { SharedFetch } from '../shared-fetch.js'
 import { commandRequest } from './command.js'
 import type { ClientContext } from '../context.js'
 
-type TailContext = Pick<ClientContext, 'requests' | 'monmaps'>
+type TailContext = Pick<ClientContext, 'requests' | 'monmaps' | 'keeper'>
 
 /** Numbers of entries that the steps of a search read. The last is the number that monitors retain (mon_log_max). */
 const SEARCH_WIDTHS = [16, 128, 1024, 10_000]
@@ -21,6 +22,12 @@ interface ListedEntry {
   readonly stamp: string
   readonly rank: string
   readonly seq: number
+}
+
+interface Marker {
+  readonly newest: ListedEntry | undefined
+  /** Whether the marker is certain to be older than the entry of the call. */
+  readonly precedesEntry: boolean
 }
 
 /** The entry of a log() call that has not settled. */
@@ -52,10 +59,15 @@ class LogTail {
   /** Registers an entry that is about to be sent, and returns a function that searches the log for it. */
   add(entry: AwaitedEntry, signal: AbortSignal): () => Promise<SearchResult> {
     this.#awaited.set(entry, false)
-    const newest = this.#read(entry.channel, 1, signal)
+    const { keeper } = this.#context
+    const { session } = keeper
+    const marker = this.#read(entry.channel, 1, signal).then(entries => ({
+      newest: entries?.at(-1),
+      precedesEntry: keeper.session === session
+    }))
     // The call may end before its first search.
-    newest.catch(() => undefined)
-    return async () => this.#search(entry, (await newest)?.at(-1), signal)
+    marker.catch(() => undefined)
+    return async () => this.#search(entry, await marker, signal)
   }
 
   delete(entry: AwaitedEntry): void {
@@ -63,14 +75,15 @@ class LogTail {
     if (this.#awaited.size === 0) this.#reads.clear()
   }
 
-  async #search(entry: AwaitedEntry, marker: ListedEntry | undefined, signal: AbortSignal): Promise<SearchResult> {
+  async #search(entry: AwaitedEntry, { newest, precedesEntry }: Marker, signal: AbortSignal): Promise<SearchResult> {
     const isMarker = ({ seq, rank, stamp }: ListedEntry): boolean =>
-      seq === marker?.seq && rank === marker.rank && stamp === marker.stamp
+      seq === newest?.seq && rank === newest.rank && stamp === newest.stamp
     for (const width of SEARCH_WIDTHS) {
       const entries = await this.#read(entry.channel, width, signal)
       if (entries === undefined) return 'denied'
       if (this.#awaited.get(entry) === true) return 'found'
-      if (entries.some(isMarker)) return 'missing'
+      const isWholeLog = entries.length < width || width === SEARCH_WIDTHS.at(-1)
+      if ((precedesEntry || isWholeLog) && entries.some(isMarker)) return 'missing'
       if (entries.length < width) return entries.length < MIN_RETAINED_ENTRIES ? 'missing' : 'trimmed'
     }
     return 'trimmed'

@@ -151,6 +151,22 @@ describe('MonClient#log()', () => {
     expect(sent(MMonCommand.type).map(widthOf)).to.deep.equal([1, 16, 16])
   })
 
+  it('log() finds an entry that was committed on a session whose replies were all lost', async () => {
+    fake.connection.answer = () => undefined
+    const writing = fake.client.log('followed by many others', { timeout: 10_000 })
+    const log = [2, ...othersEntries(20)].map(seq => ({ rank: RANK, seq }))
+    fake.onConnection = connection => {
+      const { answer } = connection
+      connection.answer = message =>
+        message.type === MMonCommand.type
+          ? received({ ...ack(message.tid), data: Buffer.from(JSON.stringify(log.slice(-widthOf(message)))) })
+          : answer(message)
+    }
+    await fake.lose()
+    await Promise.all([writing, fake.clock.advance(10_000)])
+    expect(written()).to.have.lengthOf(1)
+  })
+
   it('log() relies on MLogAck if the monitors have trimmed the log beyond the start of the call', async () => {
     const writing = fake.client.log('in a busy log')
     acknowledge(2n)
