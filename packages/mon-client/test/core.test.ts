@@ -1,4 +1,5 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { Duplex } from 'node:stream'
 import { encode, parseEntityAddr } from '@cephwire/codec'
 import { createMonMap, monMapCodec } from '@cephwire/maps'
 import {
@@ -387,6 +388,19 @@ describe('MonClient with fake monitors', () => {
     expect(await Promise.all(ends)).to.deep.equal([1, 0, 0, 0, 0, 2])
     for await (const each of watch.log()) expect.fail(`nothing can come: ${each.msg}`)
     expect(await watch.monmap().next()).to.deep.equal({ value: undefined, done: true })
+  })
+
+  it('close() resolves only when the pings that explain a timeout have ended', async () => {
+    await open({
+      dial: () => Promise.resolve(new Duplex({ read: () => undefined, write: (_chunk, _encoding, done) => done() }))
+    })
+    fake.reachable = () => false
+    await fake.lose()
+    const unsent = rejection(fake.client.command('osd pause', { timeout: 500 }), MonTimeoutError)
+    await fake.clock.advance(500)
+    await unsent
+    await fake.client.close()
+    expect(fake.clock.sleepers).to.equal(0)
   })
 
   it('a command timeout has mayHaveExecuted: true only if the command was sent', async () => {

@@ -40,6 +40,8 @@ export class TimeoutPing implements TimeoutExplainer {
   /** Clock time at which `#status` arrived. */
   #seenAt = -Infinity
   #pinging: AbortController | undefined
+  /** Resolves when the latest pings of all monitors have released their connections and timers. */
+  settled: Promise<unknown> | undefined
 
   constructor(session: PingSession, init: TimeoutPingInit) {
     this.#session = session
@@ -74,7 +76,7 @@ export class TimeoutPing implements TimeoutExplainer {
     this.#pingedSession = false
     this.#unansweredSince = Infinity
     this.#discardStatusInQuorum()
-    if (isPinging && this.pingResult === undefined) void this.#pingAll()
+    if (isPinging && this.pingResult === undefined) this.#pingAll()
   }
 
   #discardStatusInQuorum(): void {
@@ -92,7 +94,7 @@ export class TimeoutPing implements TimeoutExplainer {
     this.#pingedAt = now
     this.#pingedSession = this.#session.send(encodeMessage(MPing, { text: '' }))
     if (this.#pingedSession) this.#unansweredSince = Math.min(this.#unansweredSince, now)
-    else void this.#pingAll()
+    else this.#pingAll()
   }
 
   /** Records the monitor's reply to a ping. Returns false if the message is not such a reply. */
@@ -110,12 +112,12 @@ export class TimeoutPing implements TimeoutExplainer {
     this.#seenAt = this.#init.clock.now()
   }
 
-  async #pingAll(): Promise<void> {
+  #pingAll(): void {
     this.#discardStatusInQuorum()
     this.#pinging?.abort(new MonSessionError('Superseded by a newer ping'))
     this.#pinging = new AbortController()
     const replies = this.#init.pingAll(PING_TIMEOUT_MS, this.#pinging.signal)
-    await Promise.all(replies.map(reply => reply.then(reply => this.#record(reply)).catch(() => undefined)))
+    this.settled = Promise.all(replies.map(reply => reply.then(reply => this.#record(reply)).catch(() => undefined)))
   }
 }
 

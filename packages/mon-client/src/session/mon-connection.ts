@@ -308,6 +308,6 @@ export async function exchange(
     }
     throw new MonSessionError(`${peer} closed the connection without replying`)
   })
-  await connection.close()
+  await runOrDestroy(signal, connection, () => connection.close())
   return reply
 }

@@ -76,6 +76,7 @@ describe('Backoff', () => {
       backoff.sessionLost()
     }
     expect(sessions).to.be.within(55, 65)
+    expect(backoff.reconnectDelay).to.equal(500)
   })
 
   it('Backoff retries a dropped connection after 5 to 500 ms, with ±50% jitter', async () => {

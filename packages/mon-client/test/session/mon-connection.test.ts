@@ -4,7 +4,7 @@ import { systemClock } from '@cephwire/messenger'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { runOrDestroy } from '../../src/abort.js'
-import { openDedicatedConnection } from '../../src/session/mon-connection.js'
+import { openDedicatedConnection, exchange } from '../../src/session/mon-connection.js'
 import { FakeConnection } from '../support/fake-connection.js'
 import { received } from '../support/monmaps.js'
 import { target } from '../support/targets.js'
@@ -131,5 +131,18 @@ describe('runOrDestroy()', () => {
       expect(await rejection(run)).to.equal(reason)
       expect(connection.state).to.equal('closed')
     }
+  })
+})
+
+describe('exchange()', () => {
+  it('exchange() returns its reply and destroys the connection if the signal aborts during the close', async () => {
+    const connection = new FakeConnection()
+    const controller = new AbortController()
+    const reply = received({ type: 2, front: new Uint8Array() })
+    connection.answer = () => reply
+    connection.close = () => Promise.resolve(controller.abort())
+    const own = { connection: connection.asConnection, messages: connection }
+    expect(await exchange(own, reply, () => true, controller.signal)).to.equal(reply)
+    expect(connection.state).to.equal('closed')
   })
 })
