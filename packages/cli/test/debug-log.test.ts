@@ -47,6 +47,7 @@ describe('the debug log of cephwire', () => {
     )
     expect(log).to.match(/DNS lookup of localhost \(.+\): done/)
     expect(log).to.match(/not connected after \d+ ms, in BANNER_CONNECTING: .* speaks msgr1/)
+    expect(log).to.include('an unauthenticated client is closed')
   })
 
   it('with the level 0 there is no log, and the channels have no subscriber', async () => {

@@ -123,7 +123,8 @@ interface LookupTrace {
 }
 
 /** Returns the name under which the cluster knows a MonClient, and which its logs show too. */
-const nameOf = (client: { readonly globalId?: bigint }): string => `client.${client.globalId ?? 0}`
+const nameOf = ({ globalId = 0n }: { readonly globalId?: bigint }): string =>
+  globalId === 0n ? 'an unauthenticated client' : `client.${globalId}`
 
 function formatState(status: StateDiagnostics): string {
   const client = nameOf(status.client)
@@ -134,6 +135,10 @@ function formatState(status: StateDiagnostics): string {
 
 const formatRequest = ({ client, tid, operation, peer }: Omit<RequestSentDiagnostics, 'attempt'>): string =>
   `${nameOf(client)} ${peer ?? 'unsent'} tid ${tid} ${operation}`
+
+/** The protocol has no message to unsubscribe, so a cancellation looks like a onetime subscription. */
+const formatSubscription = ([name, { start, flags }]: readonly [string, MonSubscribeItem]): string =>
+  `${name} ${flags === 0 ? 'from' : 'ends after one update from'} ${start}`
 
 const stateChannel = loggedChannel('ceph:mon:state', formatState)
 const huntChannel = loggedChannel(
@@ -155,8 +160,7 @@ const requestEndChannel = loggedChannel(
 )
 const subscribeChannel = loggedChannel(
   'ceph:mon:subscribe',
-  ({ what }: SubscribeDiagnostics) =>
-    `subscribing to ${Array.from(what, ([name, { start }]) => `${name} from ${start}`).join(', ')}`
+  ({ what }: SubscribeDiagnostics) => `subscriptions set: ${Array.from(what, formatSubscription).join(', ')}`
 )
 const mapChannel = loggedChannel('ceph:mon:map', ({ name, version }: MapDiagnostics) =>
   version === undefined ? `received ${name}` : `received ${name} ${version}`

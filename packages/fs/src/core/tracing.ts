@@ -35,12 +35,14 @@ interface MdsRequestDiagnostics {
   readonly op: number
   /** Result code of the reply; undefined before it. */
   readonly result: number | undefined
+  /** Whether the reply is final. An unsafe reply precedes the journaling of a change. Undefined before the reply. */
+  readonly safe: boolean | undefined
 }
 
-const requestChannel = loggedChannel('ceph:fs:request', ({ mds, tid, op, result }: MdsRequestDiagnostics) => {
+const requestChannel = loggedChannel('ceph:fs:request', ({ mds, tid, op, result, safe }: MdsRequestDiagnostics) => {
   const name = Object.entries(MdsOp).find(([, code]) => code === op)?.[0] ?? op
   const event = result === undefined ? 'sent' : `reply ${result < 0 ? errnoName(result) : 'ok'}`
-  return `mds.${mds} tid ${tid} ${name}: ${event}`
+  return `mds.${mds} tid ${tid} ${name}: ${event}${safe === false ? ' (unsafe)' : ''}`
 })
 
 const mdsMapChannel = loggedChannel('ceph:fs:mdsmap', (map: MdsMap) => {
@@ -51,8 +53,9 @@ const mdsMapChannel = loggedChannel('ceph:fs:mdsmap', (map: MdsMap) => {
   return `mdsmap ${map.epoch} of file system ${map.fsName}: ${ranks.join(', ')}`
 })
 
-export function publishRequest(mds: string, tid: bigint, op: number, result?: number): void {
-  if (requestChannel.hasSubscribers) requestChannel.publish({ mds, tid, op, result } satisfies MdsRequestDiagnostics)
+export function publishRequest(mds: string, tid: bigint, op: number, result?: number, safe?: boolean): void {
+  if (requestChannel.hasSubscribers)
+    requestChannel.publish({ mds, tid, op, result, safe } satisfies MdsRequestDiagnostics)
 }
 
 export function publishMdsMap(map: MdsMap): void {

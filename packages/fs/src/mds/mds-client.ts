@@ -208,7 +208,7 @@ export class MdsClient {
     const known = this.#requests.get(tid)
     const request = known?.session === session ? known : undefined
     const { op, result, safe } = message
-    publishRequest(session.daemon.name, tid, op, result)
+    publishRequest(session.daemon.name, tid, op, result, safe)
     const isOpen = op === MdsOp.Open || op === MdsOp.Create
     // The MDS turns a repeated change into a lookup.
     if (request !== undefined && op !== request.spec.op && (!isChange(request) || request.attempts === 1)) {

@@ -301,7 +301,8 @@ export class Session {
     this.#cancelTimer?.()
     this.#ending.abort()
     this.#transmit()
-    this.#connection?.destroy()
+    // Without a cause, the debug log would report the last, unneeded messages of a clean unmount as lost.
+    this.#connection?.destroy(new Error('The MDS session has ended'))
     this.#host.onEnded(this, end)
   }
 

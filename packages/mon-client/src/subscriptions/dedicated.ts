@@ -22,7 +22,7 @@ const MAX_RETRY_DELAY_MS = 3000
 /** Number of consecutive non-retryable errors, such as an update that cannot be decoded, after which the watcher fails. */
 const MAX_PERMANENT_ERRORS = 3
 
-export const RECONNECT = new MonSessionError('The watcher moves to a new session')
+export const RECONNECT = new MonSessionError('The watcher has left this session')
 
 /** The client functions needed by a subscription that runs on its own monitor session. */
 export interface DedicatedSessions {
