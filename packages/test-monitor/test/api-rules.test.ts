@@ -176,7 +176,7 @@ describe('the API conventions in @cephwire/test-monitor', () => {
     members: {
       ...properties('monitor connection auth faults features hostname ended authenticated entity globalId name addrs'),
       ...properties('conMode protocol caps subs osdEpoch configSent'),
-      ...internal('end commandStarted commandEnded waitForCapacity'),
+      ...internal('end commandStarted commandEnded waitForCapacity loadCaps'),
       isCapable: plain(it => it.isCapable('mon', 'r')),
       send: plain(it => it.send(MMonGetMap, {})),
       reply: plain(it => it.reply({ tid: 1n } as Parameters<typeof it.reply>[0], MMonGetMap, {}))

@@ -13,7 +13,7 @@ describe('Replica reads', () => {
 
   beforeEach(async () => {
     cluster = await createTestMonitor({ osds: 3 })
-    cluster.state.osdmap.addPool('data', { pgNum: 8 })
+    cluster.state.osdmap.addPool('data', { pgNum: 8, minSize: 1 })
     rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
     pool = (await rados.openPool('data')).with({ readPolicy: 'balanced' })
     await pool.writeFull('a', 'old')

@@ -82,8 +82,10 @@ describe('writing to images', () => {
       const before = Buffer.from(model)
       await scribble(image, model, 2)
       await expectContent(image, model)
-      await expectContent(image.at('s'), before)
       await image.discard({ length: SIZE })
+      await expectContent(image.at('s'), before)
+      // A removed object is listed for as long as a snapshot holds it.
+      await image.removeSnapshot('s')
       expect(await dataObjectsOf(image)).to.deep.equal([])
     })
 

@@ -150,7 +150,8 @@ function execute(context: OpContext, { op, data, client, errno }: ReceivedOp): O
 function refusalOf({ ops, oid, oloc, snapSeq, snaps }: MOSDOp, exists: boolean): number | undefined {
   const has = (code: number): boolean => ops.some(({ op }) => op === code)
   const exceeds = (name: string, limit: number): boolean => encodeByteString(name).length > limit
-  if (has(OsdOpCode.PgNls)) return undefined
+  // These ops are for a PG, and name no object.
+  if (has(OsdOpCode.PgNls) || has(OsdOpCode.ScrubLs)) return undefined
   if (ops.length === 0 || oid === '') return Errno.EINVAL
   if (exceeds(oid, MAX_NAME_BYTES) || exceeds(oloc.key, MAX_NAME_BYTES) || exceeds(oloc.nspace, MAX_NAMESPACE_BYTES)) {
     return Errno.ENAMETOOLONG
