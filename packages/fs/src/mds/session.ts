@@ -294,13 +294,13 @@ export class Session {
     this.#setTimer(CLOSE_RETRY_MS, () => this.close())
   }
 
-  /** Ends the session without notifying the MDS. Idempotent. */
+  /** Ends the session without notifying the MDS, and drops the unsent messages. Idempotent. */
   end(end: SessionEnd = { isLeftOpen: this.isKnownToMds }): void {
     if (this.state === 'ended') return
     this.state = 'ended'
     this.#cancelTimer?.()
     this.#ending.abort()
-    this.#transmit()
+    this.#outbox.length = 0
     // Without a cause, the debug log would report the last, unneeded messages of a clean unmount as lost.
     this.#connection?.destroy(new Error('The MDS session has ended'))
     this.#host.onEnded(this, end)
