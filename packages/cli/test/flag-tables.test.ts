@@ -5,7 +5,7 @@ import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { IS_FULL_SIZE, sized } from '@cephwire/testing/sweep'
+import { IS_FULL_SIZE, sampled, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { flagNames, parseFlags, spellings, takesValue } from '../src/argparse/flags.js'
 import { parseOwnFlags } from '../src/builtin-flags.js'
@@ -116,9 +116,10 @@ describe('a flag with an empty value', () => {
         .flatMap(([name, { args, flags }]) =>
           flags.filter(flag => flag in tool.valueFlags).map(flag => ({ name, args, flag }))
         )
-      // The long run tries every command of a flag.
+      // Each attempt starts a cluster, so only the long run tries every flag with every command.
       const onePerFlag = all.filter(each => each === all.find(({ flag }) => flag === each.flag))
-      for (const { name, args, flag } of IS_FULL_SIZE ? all : onePerFlag) {
+      const sample = new Set([...sampled(onePerFlag, 6), ...onePerFlag.filter(({ flag }) => MEANS_NONE.includes(flag))])
+      for (const { name, args, flag } of IS_FULL_SIZE ? all : sample) {
         const plain = [
           tool.name,
           ...(tool.name === 'rados' ? ['-p', 'rbd'] : []),

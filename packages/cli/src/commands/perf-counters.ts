@@ -64,13 +64,13 @@ export function valueOf({ section, name, isMonotonic, isAverage }: Counter, now:
   return entries === 0 ? 0 : (since('sum') / entries) * 1000
 }
 
-/** Pattern for a character class of a glob, whose first member may be `]`, or for one character of punctuation. */
-const GLOB_TOKEN = /\[(!?)(.[^\]]*)\]|\W/g
+/** Pattern for a character class of a glob, whose first member may be `]`, a run of `*`, or a punctuation mark. */
+const GLOB_TOKEN = /\[(!?)(.[^\]]*)\]|\*+|\W/g
 
 /** Returns whether a name matches a glob pattern with `*`, `?`, `[a-z]` and `[!a]`. */
 export function globMatches(name: string, pattern: string): boolean {
   const source = pattern.replace(GLOB_TOKEN, (token, not?: string, members?: string) => {
-    if (members === undefined) return token === '*' ? '.*' : token === '?' ? '.' : `\\${token}`
+    if (members === undefined) return token.startsWith('*') ? '.*' : token === '?' ? '.' : `\\${token}`
     // A backwards range matches nothing in a glob, but is a syntax error in a RegExp.
     const valid = members.replace(/.-./g, range => (range[0]! <= range[2]! ? range : ''))
     return `[${not === '!' ? '^' : ''}${valid.replace(/[\\\]^]/g, '\\$&')}]`

@@ -46,6 +46,7 @@ describe('globMatches()', () => {
     ['[^a]', 'b', false],
     ['osd.op', 'osd_op', false],
     ['*', '', true],
+    [`${'*'.repeat(12)}x`, 'op_before_dequeue_op_lat_of_an_osd', false],
     ['?', '', false]
   ] as const) {
     it(`the glob pattern ${pattern} ${matches ? 'matches' : 'does not match'} "${name}"`, () => {
