@@ -10,7 +10,7 @@ import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { collect } from '../support/collect.js'
-import type { Pool, Rados, WriteOp } from '@cephwire/rados'
+import type { Pool, Rados, ReadOp, WriteOp } from '@cephwire/rados'
 import type { TestCluster } from '@cephwire/test-monitor'
 import type { Cluster } from '@cephwire/testing/ceph'
 
@@ -18,6 +18,7 @@ const OPS = sized(600, 20_000)
 /** Number of ops after which the test moves to new objects and takes a snapshot. */
 const OPS_PER_ROUND = 100
 
+type Op = ReadOp | WriteOp
 type Step = readonly [method: keyof WriteOp, ...args: unknown[]]
 
 const random = createRandom(SEED)
@@ -66,7 +67,9 @@ const drawWrite = (): Step =>
     ['clearOmap']
   )
 
-const addStep = (op: WriteOp, [method, ...args]: Step): WriteOp => Reflect.apply(op[method], op, args) as WriteOp
+function addStep(op: Op, [method, ...args]: Step): Op {
+  return Reflect.apply(Reflect.get(op, method) as () => Op, op, args) as Op
+}
 
 /** Returns a value as text, without times and versions. */
 const describeValue = (value: unknown): string =>
@@ -149,9 +152,10 @@ for (const release of releasesUnderTest()) {
         const what = `op ${i}, ${kind} ${describeValue(steps)} on ${await outcomeOf(contentOf(test, oid))}`
         const isCompared = await compare(what, pool => {
           const view = kind === 'snapshot' ? pool.with({ snapshot }) : pool
-          let op = (kind === 'write' ? view.writeOp(oid) : view.readOp(oid)) as WriteOp
-          for (const { step, mayFail } of steps)
-            op = mayFail ? (op.mayFail(inner => addStep(inner, step)) as WriteOp) : addStep(op, step)
+          let op = kind === 'write' ? view.writeOp(oid) : view.readOp(oid)
+          for (const { step, mayFail } of steps) {
+            op = addStep(op, mayFail ? ['mayFail', (inner: Op) => addStep(inner, step)] : step)
+          }
           return op.run()
         })
         if (isCompared) compared++
