@@ -68,7 +68,7 @@ const mutants: readonly ImageMutant[] = [
     'the removal of a snapshot does not release its ID',
     'operations/remove.ts',
     ['rados.mon.pools.removeSelfManagedSnapshot(image.data.id, id, options)', 'Promise.resolve()'],
-    /no clone is left/
+    /no object is left/
   )
 ]
 
