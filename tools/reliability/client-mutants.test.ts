@@ -48,7 +48,6 @@ const bugs: readonly Mutant[] = [
     'facts.hasOtherMonitor && !hasChange',
     'facts.hasOtherMonitor'
   ),
-  bug('a change is sent to a hung monitor', LIVENESS, '|| this.#monmapProbes !== undefined', ''),
   bug('a change that has timed out counts as recalled', LIVENESS, '|| this.hasUnreadChange', ''),
   bug(
     'an abandoned connection is closed without a reset',

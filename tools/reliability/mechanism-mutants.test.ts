@@ -28,7 +28,7 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     fault:
       'With short timeouts, every call would fail for 35 s at a hung monitor, or behind a path that drops large packets.',
     file: 'mon-client/src/session/keeper.ts',
-    code: 'this.#liveness?.stalled()',
+    code: 'this.#liveness?.stalled(pingedAt)',
     instead: 'void 0',
     tests: ['test/session/late-changes.test.ts', 'a read times out and the ping has no reply']
   },
@@ -39,6 +39,14 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     code: 'if (!this.#isInDoubt) return undefined',
     instead: 'return undefined',
     tests: ['test/session/late-changes.test.ts', 'fails over from a silent monitor within 1 s']
+  },
+  {
+    what: 'holding a change while a monitor that acks keepalives owes a monmap',
+    fault: 'A change that is written to a hung monitor just before the failover may be executed after its resent copy.',
+    file: 'mon-client/src/session/liveness.ts',
+    code: '|| this.#monmapProbes !== undefined',
+    instead: '',
+    tests: ['test/session/late-changes.test.ts', 'not written to a hung monitor']
   },
   {
     what: 'waiting longer with a change in flight',
