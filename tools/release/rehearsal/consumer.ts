@@ -22,7 +22,8 @@ const cluster = await createTestCluster({ osds: 1 })
 const options = { monHost: cluster.monHost, key: cluster.adminKey, config: { no_config_file: 'true' } }
 const mon = await connectMon(options)
 const [addr] = mon.monmap.mons.get('a').publicAddrs
-await (await dial({ addr, authenticator: cephx(await loadCredentials(mon.config)) })).close()
+const { entity, key } = await loadCredentials(mon.config)
+await (await dial({ addr, authenticator: cephx({ entity, key }) })).close()
 await mon.pools.create('vms')
 const rados = await connect({ mon })
 const rbd = new Rbd(rados)
