@@ -28,7 +28,7 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     fault:
       'With short timeouts, every call would fail for 35 s at a hung monitor, or behind a path that drops large packets.',
     file: 'mon-client/src/session/keeper.ts',
-    code: 'this.#liveness?.stalled(pingedAt)',
+    code: 'this.#liveness?.stalled()',
     instead: 'void 0',
     tests: ['test/session/late-changes.test.ts', 'a read times out and the ping has no reply']
   },

@@ -52,9 +52,7 @@ export class TimeoutPing implements TimeoutExplainer {
   timedOut(facts: CallFacts, timeout: number): TimeoutCause | undefined {
     const { monitor, attempts } = this.#session
     const cause = explainTimeout(facts, { monitor, attempts, pingResult: this.pingResult })
-    if (cause?.reason === 'stalled' && timeout >= 2 * PING_LEAD_MS) {
-      this.#session.stalled(this.#init.clock.now() - PING_LEAD_MS)
-    }
+    if (cause?.reason === 'stalled' && timeout >= 2 * PING_LEAD_MS) this.#session.stalled(PING_LEAD_MS)
     return cause
   }
 

@@ -138,12 +138,9 @@ export class Liveness {
     this.#due = Math.min(this.#due, now)
   }
 
-  /**
-   * Records that a request has timed out, and that the monitor has not replied to a ping either. If another message has arrived
-   * since that ping, the monitor works and the link is only slow.
-   */
-  stalled(pingedAt: number): void {
-    if (this.#lastMessage <= pingedAt) this.#isStalled = true
+  /** Records that a request has timed out, and that the monitor has not replied to a ping either. */
+  stalled(): void {
+    this.#isStalled = true
   }
 
   /** Returns what to do now, and sets `due`. A verdict to leave is repeated for as long as it holds. */

@@ -69,7 +69,7 @@ describe('The four kinds of silence', () => {
     hung: session => (session.answers = ['keepalive']),
     stalled(session) {
       session.answers = ['keepalive']
-      session.send('read').runUntil(5000).liveness.stalled(4000)
+      session.send('read').runUntil(5000).liveness.stalled()
       if (session.check().facts.hasPendingChange) session.runUntil(10_000).abandon()
     }
   }
@@ -143,7 +143,7 @@ describe('Liveness', () => {
     const hung = new Session()
     hung.answers = ['keepalive']
     const stalled = new Session()
-    stalled.liveness.stalled(stalled.now)
+    stalled.liveness.stalled()
     for (const { liveness, now } of [hung.runUntil(20_000), stalled]) {
       expect(liveness.isInDoubt(now, 0)).to.equal(true)
       liveness.received(now)
@@ -180,7 +180,7 @@ describe('Liveness', () => {
   it('a message withdraws the report of a stalled monitor', () => {
     const session = new Session().send('change')
     session.answers = ['keepalive']
-    session.liveness.stalled(session.now)
+    session.liveness.stalled()
     session.liveness.received(0)
     expect(session.abandon().runUntil(5000).leaves).to.equal(undefined)
   })
