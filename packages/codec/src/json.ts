@@ -132,11 +132,11 @@ export function withJson<T extends object>(toJson: (value: NoInfer<T>) => unknow
  * Adds a `toJSON()` method to a JSON object that may contain bigints, so that `JSON.stringify()` accepts it. See {@link
  * jsonDecorator}.
  */
-export const dumped: <T extends object>(json: T) => T = jsonDecorator(json => json)
+export const withBigintJson: <T extends object>(json: T) => T = jsonDecorator(json => json)
 
-/** Returns an array or an object that `JSON.stringify()` accepts even if some of its own elements are bigints. */
-export const stringifiable = <T extends object>(json: T): T =>
-  Object.values(json).some(item => typeof item === 'bigint') ? dumped(json) : json
+/** Applies {@link withBigintJson} to an array or an object only if one of its own elements is a bigint. */
+export const withBigintJsonIfNeeded = <T extends object>(json: T): T =>
+  Object.values(json).some(item => typeof item === 'bigint') ? withBigintJson(json) : json
 
 /**
  * Converts the bigints in the result of a `toJSON(key)` method, if the caller is `JSON.stringify()`. The caller is

@@ -1,7 +1,7 @@
 import * as codec from '@cephwire/codec'
 import { packed } from '@cephwire/codec/packed'
 import * as struct from '@cephwire/codec/struct'
-import { printed } from '@cephwire/codec/internal'
+import { withOwnJson } from '@cephwire/codec/internal'
 import { expect } from 'chai'
 import type { Codec } from '@cephwire/codec'
 
@@ -30,7 +30,7 @@ const codecs = Object.entries<unknown>({
   padded: struct.padded([1], u32),
   like: struct.like(struct.record(fields), { check: () => undefined }),
   convert: struct.convert(u32, BigInt, Number),
-  printed: printed(struct.record(fields)),
+  withOwnJson: withOwnJson(struct.record(fields)),
   openEnumeration: struct.openEnumeration(u8, { user: 0 }),
   union: struct.union(kind, { user: u32 }),
   packed: packed({ id: 'u32' })

@@ -1,5 +1,5 @@
 import { decode, stringifyJson, toJson } from '@cephwire/codec'
-import { dumped, dumpInt, dumpUnsigned, fieldsToJson, jsonDecorator, withJson } from '@cephwire/codec/internal'
+import { dumpInt, dumpUnsigned, fieldsToJson, jsonDecorator, withBigintJson, withJson } from '@cephwire/codec/internal'
 import { parseJson } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import type { Codec } from '@cephwire/codec'
@@ -64,7 +64,7 @@ describe('jsonDecorator()', () => {
   it('stringifyJson() prints bigints in full even if jsonDecorator() has added a toJSON() method to the object', () => {
     const print = jsonDecorator<{ readonly gid: bigint }>(({ gid }) => ({ gid }))
     expect(stringifyJson({ in: [print({ gid: MAX })] })).to.equal('{"in":[{"gid":18446744073709551615}]}')
-    expect(stringifyJson(dumped({ gid: MAX }))).to.equal('{"gid":18446744073709551615}')
+    expect(stringifyJson(withBigintJson({ gid: MAX }))).to.equal('{"gid":18446744073709551615}')
   })
 
   it('jsonDecorator() adds a non-enumerable toJSON() that a spread copy does not inherit', () => {
@@ -75,7 +75,9 @@ describe('jsonDecorator()', () => {
 
   it('JSON.stringify() serializes nested objects that each have a toJSON() method from jsonDecorator()', () => {
     const outer = jsonDecorator<{ readonly inner: object }>(({ inner }) => ({ inner }))
-    expect(JSON.stringify(outer({ inner: dumped({ gid: MAX }) }))).to.equal('{"inner":{"gid":"18446744073709551615"}}')
+    expect(JSON.stringify(outer({ inner: withBigintJson({ gid: MAX }) }))).to.equal(
+      '{"inner":{"gid":"18446744073709551615"}}'
+    )
   })
 
   it('withJson() adds toJSON() to each decoded value', () => {

@@ -2,7 +2,7 @@ import * as api from '@cephwire/codec'
 import { decode, fromHex } from '@cephwire/codec'
 import { createParser } from '@cephwire/codec/decode-only'
 import * as types from '@cephwire/codec/struct'
-import { printed } from '@cephwire/codec/internal'
+import { withOwnJson } from '@cephwire/codec/internal'
 import { itReadsArgumentsAtTheCall, sharedMutable } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 import type { WireType } from '@cephwire/codec/struct'
@@ -41,8 +41,8 @@ describe('default values', () => {
     expect(() => (ids as Set<number>).add(1)).to.throw(TypeError, 'change a copy')
   })
 
-  it('printed() adds toJSON() to an empty map without changing other empty maps', () => {
-    expect(JSON.stringify(decode(printed(map(u8, u8)), new Uint8Array(4)))).to.equal('{}')
+  it('withOwnJson() adds toJSON() to an empty map without changing other empty maps', () => {
+    expect(JSON.stringify(decode(withOwnJson(map(u8, u8)), new Uint8Array(4)))).to.equal('{}')
     expect(decode(map(u8, u8), new Uint8Array(4))).not.to.have.property('toJSON')
   })
 

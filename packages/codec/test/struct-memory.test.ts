@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { Reader } from '@cephwire/codec'
-import { printed } from '@cephwire/codec/internal'
+import { withOwnJson } from '@cephwire/codec/internal'
 import { struct, Table, u8 } from '@cephwire/codec/struct'
 import { expect } from 'chai'
 
@@ -10,7 +10,7 @@ const gc = runInNewContext('gc') as () => void
 
 describe('memory use of structs', () => {
   it('a decoded four-field struct uses less than 200 bytes of heap', () => {
-    const codec = printed(struct({ v: 1, compat: 1 }, { a: u8, b: u8, c: u8, d: u8 }))
+    const codec = withOwnJson(struct({ v: 1, compat: 1 }, { a: u8, b: u8, c: u8, d: u8 }))
     const bytes = Uint8Array.from([1, 1, 4, 0, 0, 0, 1, 2, 3, 4])
     const values = Array.from({ length: 20_000 }, () => codec.zero)
     gc()

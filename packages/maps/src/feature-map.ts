@@ -1,5 +1,5 @@
 import { CephFeature, EntityType, entityTypeName, haveFeature } from '@cephwire/codec'
-import { dumpUnsigned, sortedByNumber, printed } from '@cephwire/codec/internal'
+import { dumpUnsigned, sortedByNumber, withOwnJson } from '@cephwire/codec/internal'
 import { like, map, struct, u32, u64 } from '@cephwire/codec/struct'
 import { cephReleaseName } from './releases.js'
 import type { Features } from '@cephwire/codec'
@@ -45,7 +45,7 @@ const groupJson = (features: Features, num: bigint) => ({
 type FeatureGroupJson = Readonly<ReturnType<typeof groupJson>>
 
 /** Codec for `FeatureMap` (src/mon/mon_types.h), which counts the monitors' peers by entity type and feature bits. */
-export const featureMapCodec = printed(
+export const featureMapCodec = withOwnJson(
   like(
     struct(
       { v: 1, compat: 1 },

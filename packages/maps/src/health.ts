@@ -1,5 +1,5 @@
 import { formatUtime, utimeCodec } from '@cephwire/codec'
-import { printed } from '@cephwire/codec/internal'
+import { withOwnJson } from '@cephwire/codec/internal'
 import { bool, byteString, like, list, map, s64, since, struct, u8 } from '@cephwire/codec/struct'
 import type { Value } from '@cephwire/codec/struct'
 
@@ -29,7 +29,7 @@ const check = struct(
 )
 
 /** Codec for one failing health check: `health_check_t` in src/mon/health_check.h. */
-export const healthCheckCodec = printed(
+export const healthCheckCodec = withOwnJson(
   like(check, {
     json(value) {
       const { severity, summary, detail, count } = check.json(value)
@@ -44,10 +44,10 @@ const checkMap = struct(
 )
 
 /** Codec for `health_check_map_t`: the failing health checks that one cluster component reports. */
-export const healthCheckMapCodec = printed(like(checkMap, { json: value => checkMap.json(value).checks }))
+export const healthCheckMapCodec = withOwnJson(like(checkMap, { json: value => checkMap.json(value).checks }))
 
 /** Codec for `health_mute_t`: a health check that an operator has muted. */
-export const healthMuteCodec = printed(
+export const healthMuteCodec = withOwnJson(
   struct(
     { v: 1, compat: 1 },
     {

@@ -1,5 +1,5 @@
 import { CephFeature, entityAddrvecCodec, haveFeature, utimeCodec } from '@cephwire/codec'
-import { dumpInt, sortedByNumber, immutable, pick, printed } from '@cephwire/codec/internal'
+import { dumpInt, immutable, pick, sortedByNumber, withOwnJson } from '@cephwire/codec/internal'
 import {
   before,
   bool,
@@ -69,11 +69,11 @@ const moduleOption = struct(
     seeAlso: strings
   }
 )
-export const mgrModuleOptionCodec = printed(moduleOption)
+export const mgrModuleOptionCodec = withOwnJson(moduleOption)
 export type MgrModuleOption = Value<typeof mgrModuleOptionCodec>
 
 /** Codec for a manager module's description: `MgrMap::ModuleInfo`. */
-export const mgrModuleInfoCodec = printed(
+export const mgrModuleInfoCodec = withOwnJson(
   struct(
     { v: 2, compat: 1 },
     {
@@ -130,7 +130,7 @@ const standby = struct(
 )
 
 /** Codec for a standby manager: `MgrMap::StandbyInfo`. */
-export const mgrStandbyInfoCodec = printed(
+export const mgrStandbyInfoCodec = withOwnJson(
   like(standby, { json: info => pick(standby.json(info), 'gid', 'name', 'mgr_features', 'available_modules') })
 )
 export type MgrStandbyInfo = Value<typeof mgrStandbyInfoCodec>
@@ -261,7 +261,7 @@ export type MgrMap = Value<typeof mgrMap>
  * `encode` matches a monitor's output for the given peer features. With compatible features, a decoded map re-encodes
  * byte for byte, including fields that newer releases appended.
  */
-export const mgrMapCodec = printed(
+export const mgrMapCodec = withOwnJson(
   like(mgrMap, {
     json(map) {
       const json = mgrMap.json(map)

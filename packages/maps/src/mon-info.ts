@@ -1,5 +1,5 @@
 import { CephFeature, entityAddrvecCodec, haveFeature, utimeCodec } from '@cephwire/codec'
-import { entityAddrToJson, printed } from '@cephwire/codec/internal'
+import { entityAddrToJson, withOwnJson } from '@cephwire/codec/internal'
 import { before, byteString, like, map, onlySince, since, struct, Table, u16 } from '@cephwire/codec/struct'
 import { bitNames } from './bit-names.js'
 import { asLegacyAddr, singleAddr } from './legacy-addr.js'
@@ -113,7 +113,7 @@ const appendNewer: Irregular = structV => {
 }
 
 /** Codec for one monitor of a monmap: `mon_info_t` in src/mon/MonMap.cc. */
-export const monInfoCodec = printed(
+export const monInfoCodec = withOwnJson(
   struct(
     {
       v: 6,

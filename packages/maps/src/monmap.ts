@@ -17,9 +17,9 @@ import {
   defined,
   immutable,
   jsonDecorator,
-  printed,
   sortedByKey,
-  toBytes
+  toBytes,
+  withOwnJson
 } from '@cephwire/codec/internal'
 import {
   bool,
@@ -283,7 +283,7 @@ export interface MonMapJson extends ReturnType<typeof dump> {}
  * `encode` matches a monitor's output for the given peer features. With compatible features, a decoded map re-encodes
  * byte for byte, including fields that newer releases appended.
  */
-export const monMapCodec: WireType<MonMap, MonMapJson> = printed(like(monMap, { check: checkMons, json: dump }))
+export const monMapCodec: WireType<MonMap, MonMapJson> = withOwnJson(like(monMap, { check: checkMons, json: dump }))
 
 /**
  * Converts a monmap to JSON as `ceph mon dump -f json` prints it, with the same keys and order. Omits `quorum`, which

@@ -1,5 +1,5 @@
 import { entityAddrCodec, utimeCodec } from '@cephwire/codec'
-import { formatSockaddr, pick, printed } from '@cephwire/codec/internal'
+import { formatSockaddr, pick, withOwnJson } from '@cephwire/codec/internal'
 import { byteString, like, map, since, struct, u32, u64 } from '@cephwire/codec/struct'
 import type { Json, Value } from '@cephwire/codec/struct'
 
@@ -20,7 +20,7 @@ const daemon = struct(
 )
 
 /** Codec for one daemon of a service: `ServiceMap::Daemon` in src/mgr/ServiceMap.cc. */
-export const serviceDaemonCodec = printed(
+export const serviceDaemonCodec = withOwnJson(
   like(daemon, {
     json: value => pick(daemon.json(value), 'start_epoch', 'start_stamp', 'gid', 'addr', 'metadata', 'task_status')
   })
@@ -44,7 +44,7 @@ const service = struct(
 )
 
 /** Codec for `ServiceMap::Service`: all daemons of one service, such as the `rgw` gateways. */
-export const serviceCodec = printed(
+export const serviceCodec = withOwnJson(
   like(service, {
     json(value): ServiceJson {
       const { daemons, summary } = service.json(value)
@@ -58,7 +58,7 @@ export const serviceCodec = printed(
  *
  * A decoded map re-encodes byte for byte, including fields that newer releases appended.
  */
-export const serviceMapCodec = printed(
+export const serviceMapCodec = withOwnJson(
   struct(
     { v: 1, compat: 1 },
     {

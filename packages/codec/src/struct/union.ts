@@ -7,7 +7,7 @@ import { checkObject } from '../check.js'
 import { CodecError, encodingError } from '../errors.js'
 import { checkInner } from './check-declaration.js'
 import { rest } from './wire-types.js'
-import { stringifiable } from '../json.js'
+import { withBigintJsonIfNeeded } from '../json.js'
 import type { Bytes, Json, SomeWireType, Value, WireType } from './wire-types.js'
 
 /** Names of an enum's members and their numbers on the wire. */
@@ -114,7 +114,7 @@ export function union<Tag extends string | number, V extends Variants<Tag>>(
         throw encodingError(error, field)
       }
     },
-    json: ({ type, value }) => stringifiable({ type, value: variantOf(type).json(value) }),
+    json: ({ type, value }) => withBigintJsonIfNeeded({ type, value: variantOf(type).json(value) }),
     min: tag.min,
     traits: { readsRest: true },
     get zero() {

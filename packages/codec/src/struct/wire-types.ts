@@ -8,7 +8,7 @@ import { immutable, sharedDefault } from './defaults.js'
 import { toBase64 } from '../bytes.js'
 import { checkReader, checkWriter } from '../check-cursor.js'
 import { checkObject } from '../check.js'
-import { dumped, dumpInt, dumpUnsigned, jsonDecorator, stringifiable } from '../json.js'
+import { dumpInt, dumpUnsigned, jsonDecorator, withBigintJson, withBigintJsonIfNeeded } from '../json.js'
 import { compareUtf8 } from '../std-order.js'
 import { checkBounded, checkInner } from './check-declaration.js'
 import { CodecError } from '../errors.js'
@@ -242,7 +242,7 @@ export function list<T, J>(item: WireType<T, J>, limit?: CountLimit): WireType<r
   return {
     decode: r => (checkReader(r).skipIfEmpty() ? empty : r.list(item.decode, item.min, limit)),
     encode: (w, items, features) => void checkWriter(w).list(items, (w, value) => item.encode(w, value, features)),
-    json: items => stringifiable(items.map(value => item.json(value))),
+    json: items => withBigintJsonIfNeeded(items.map(value => item.json(value))),
     min: 4,
     zero: empty
   }
@@ -293,7 +293,7 @@ function mapOf<K extends string | number | bigint, V, J>(
       )
     },
     json: entries =>
-      stringifiable(Object.fromEntries(Array.from(ordered(entries), ([k, v]) => [String(k), value.json(v)]))),
+      withBigintJsonIfNeeded(Object.fromEntries(Array.from(ordered(entries), ([k, v]) => [String(k), value.json(v)]))),
     min: 4,
     zero: empty
   }
@@ -485,8 +485,8 @@ export function convert<A, B, J>(type: WireType<A, J>, read: (value: A) => B, wr
  * Wraps a codec so that `JSON.stringify()` accepts its decoded values and their JSON form, even if they contain
  * bigints. Both get a `toJSON()` method, as with {@link jsonDecorator}.
  */
-export function printed<T extends object, J extends object>(type: WireType<T, J>): WireType<T, J> {
-  const json = (value: T): J => dumped(type.json(value))
+export function withOwnJson<T extends object, J extends object>(type: WireType<T, J>): WireType<T, J> {
+  const json = (value: T): J => withBigintJson(type.json(value))
   const addToJson = jsonDecorator(json)
   return adapt(type, { decode: r => addToJson(type.decode(r)), json })
 }

@@ -8,7 +8,7 @@ import {
   toHex,
   TruncatedError
 } from '@cephwire/codec'
-import { defined, pick, printed } from '@cephwire/codec/internal'
+import { defined, pick, withOwnJson } from '@cephwire/codec/internal'
 import {
   before,
   convert,
@@ -257,8 +257,8 @@ describe('wire types', () => {
     }
   })
 
-  it('JSON.stringify() accepts decoded values with bigints if their codec is wrapped with printed()', () => {
-    const codec = printed(record({ a: u64, b: u8 }))
+  it('JSON.stringify() accepts decoded values with bigints if their codec is wrapped with withOwnJson()', () => {
+    const codec = withOwnJson(record({ a: u64, b: u8 }))
     const value = decode(codec, fromHex('ffffffffffffffff 02'))
     expect(value).to.deep.equal({ a: 2n ** 64n - 1n, b: 2 })
     for (const json of [value, codec.json(value)]) {

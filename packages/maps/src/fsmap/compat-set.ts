@@ -1,4 +1,4 @@
-import { immutable, printed } from '@cephwire/codec/internal'
+import { immutable, withOwnJson } from '@cephwire/codec/internal'
 import { byteString, like, map, record, u64 } from '@cephwire/codec/struct'
 import type { Json, Value } from '@cephwire/codec/struct'
 
@@ -24,7 +24,7 @@ export type FeatureSetJson = Json<typeof featureSetCodec>
 /**
  * Codec for `CompatSet` (src/include/CompatSet.h): the on-disk features that a daemon must support to access the data.
  */
-export const compatSetCodec = printed(
+export const compatSetCodec = withOwnJson(
   record({
     /** Features that neither readers nor writers need to support. */
     compat: featureSetCodec,

@@ -1,5 +1,5 @@
 import { formatUtime, utimeCodec } from '@cephwire/codec'
-import { compareUtf8, sortedByNumber, immutable, pick, printed } from '@cephwire/codec/internal'
+import { compareUtf8, immutable, pick, sortedByNumber, withOwnJson } from '@cephwire/codec/internal'
 import {
   bool,
   byteString,
@@ -45,7 +45,7 @@ const sortedPeers: typeof peers = {
 }
 
 /** Codec for `MirrorInfo` (src/mds/FSMap.cc): the snapshot mirroring state and peers of a file system. */
-export const mirrorInfoCodec = printed(
+export const mirrorInfoCodec = withOwnJson(
   like(
     struct(
       { v: 1, compat: 1 },
@@ -86,7 +86,7 @@ export interface FilesystemJson {
   readonly mirror_info?: MirrorInfoJson
 }
 
-export const filesystemCodec: WireType<Filesystem, FilesystemJson> = printed(
+export const filesystemCodec: WireType<Filesystem, FilesystemJson> = withOwnJson(
   like(filesystem, {
     json({ fscid, mdsMap, mirrorInfo }): FilesystemJson {
       const mirror = mirrorInfo?.mirrored === true ? { mirror_info: mirrorInfoCodec.json(mirrorInfo) } : {}
@@ -171,7 +171,7 @@ export interface FsMap extends Value<typeof fsMap> {}
  * `encode` matches a monitor's output for the given peer features. With compatible features, a decoded map re-encodes
  * byte for byte, including fields that newer releases appended.
  */
-export const fsMapCodec = printed(
+export const fsMapCodec = withOwnJson(
   like(fsMap, {
     json(map) {
       const json = fsMap.json(map)
@@ -194,7 +194,7 @@ export type FsMapJson = Json<typeof fsMapCodec>
 const fsInfoCodec = struct({ v: 1, compat: 1 }, { cid: s32, name: byteString })
 
 /** Codec for `FSMapUser` (src/mds/FSMapUser.cc): the ids and names of a cluster's file systems, as sent to clients. */
-export const fsMapUserCodec = printed(
+export const fsMapUserCodec = withOwnJson(
   struct(
     { v: 1, compat: 1 },
     {

@@ -1,5 +1,5 @@
 import { CephFeature, entityAddrvecCodec, formatUtime, haveFeature, utimeCodec } from '@cephwire/codec'
-import { dumped, dumpInt, pick, printed } from '@cephwire/codec/internal'
+import { dumpInt, pick, withBigintJson, withOwnJson } from '@cephwire/codec/internal'
 import { before, bool, byteString, like, onlySince, s32, set, since, struct, u64 } from '@cephwire/codec/struct'
 import { formatLegacyAddr, singleAddr } from '../legacy-addr.js'
 import { compatSetCodec, PACIFIC_COMPAT } from './compat-set.js'
@@ -130,9 +130,9 @@ export interface MdsInfoJson extends ReturnType<typeof dump> {}
 
 /** Converts an MDS daemon's state to JSON. Implements `MDSMap::mds_info_t::dump()`. */
 export function mdsInfoToJson(info: MdsInfo, compat: CompatSet = info.compat ?? PACIFIC_COMPAT): MdsInfoJson {
-  return dumped(dump(info, compat))
+  return withBigintJson(dump(info, compat))
 }
 
-export const mdsInfoCodec: WireType<MdsInfo, MdsInfoJson> = printed(
+export const mdsInfoCodec: WireType<MdsInfo, MdsInfoJson> = withOwnJson(
   like(mdsInfo, { json: (info): MdsInfoJson => mdsInfoToJson(info) })
 )

@@ -16,9 +16,9 @@ import {
   immutable,
   NO_TAIL,
   pick,
-  printed,
   readTail,
-  sortedByNumber
+  sortedByNumber,
+  withOwnJson
 } from '@cephwire/codec/internal'
 import {
   before,
@@ -313,7 +313,7 @@ export interface MdsMapJson extends ReturnType<typeof dump> {}
  * For peers without PGID64, the encoding ends after the pools. Such a map must be the last item in its buffer, and its
  * remaining fields decode as 0 or empty.
  */
-export const mdsMapCodec: WireType<MdsMap, MdsMapJson> = printed({
+export const mdsMapCodec: WireType<MdsMap, MdsMapJson> = withOwnJson({
   encode(w, map, features) {
     const { structV, ev, tail } = encodingFor(map, features)
     const encodeFields = (): void => {

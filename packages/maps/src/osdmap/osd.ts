@@ -2,7 +2,7 @@
   Per-OSD records of an OSDMap               src/osd/OSDMap.cc, src/osd/OSDMap.h
 */
 import { CephFeature, haveFeature, utimeCodec } from '@cephwire/codec'
-import { printed } from '@cephwire/codec/internal'
+import { withOwnJson } from '@cephwire/codec/internal'
 import { convert, like, since, struct, u32, u64 } from '@cephwire/codec/struct'
 import type { Value, WireType } from '@cephwire/codec/struct'
 
@@ -60,7 +60,7 @@ const probability = like(
 )
 
 /** Codec for `osd_xinfo_t`. Encodes struct_v 3 for peers before Octopus. */
-export const osdXinfoCodec = printed(
+export const osdXinfoCodec = withOwnJson(
   struct(
     {
       v: 4,

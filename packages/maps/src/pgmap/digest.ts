@@ -1,5 +1,5 @@
 import { utimeCodec, formatPgId, pgIdCodec } from '@cephwire/codec'
-import { defined, dumpInt, dumpUnsigned, printed } from '@cephwire/codec/internal'
+import { defined, dumpInt, dumpUnsigned, withOwnJson } from '@cephwire/codec/internal'
 import { byteString, hashMap, like, list, map, onlySince, record, s32, s64, struct, u64 } from '@cephwire/codec/struct'
 import { osdStatCodec } from './osd-stat.js'
 import { pgStateName } from './pg-state.js'
@@ -125,7 +125,7 @@ export interface PgMapDigestJson extends ReturnType<typeof dump> {}
  * Codec for `PGMapDigest` (src/mon/PGMap.cc), in all encodings since Nautilus. A decoded digest re-encodes byte for
  * byte, including fields that newer releases appended.
  */
-export const pgMapDigestCodec: WireType<PgMapDigest, PgMapDigestJson> = printed(like(digest, { json: dump }))
+export const pgMapDigestCodec: WireType<PgMapDigest, PgMapDigestJson> = withOwnJson(like(digest, { json: dump }))
 
 /**
  * Converts a PGMapDigest to JSON as `ceph report` prints it, with the same keys and order.

@@ -1,5 +1,5 @@
 import { CephFeature, haveFeature } from '@cephwire/codec'
-import { dumpUnsigned, immutable, pick, printed } from '@cephwire/codec/internal'
+import { dumpUnsigned, immutable, pick, withOwnJson } from '@cephwire/codec/internal'
 import {
   before,
   byteString,
@@ -207,4 +207,4 @@ function dump(stat: OsdStat) {
 }
 export interface OsdStatJson extends ReturnType<typeof dump> {}
 
-export const osdStatCodec: WireType<OsdStat, OsdStatJson> = printed(like(osdStat, { json: dump }))
+export const osdStatCodec: WireType<OsdStat, OsdStatJson> = withOwnJson(like(osdStat, { json: dump }))

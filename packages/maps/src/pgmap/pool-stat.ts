@@ -1,5 +1,5 @@
 import { CephFeature, haveFeature } from '@cephwire/codec'
-import { dumpInt, pick, printed } from '@cephwire/codec/internal'
+import { dumpInt, pick, withOwnJson } from '@cephwire/codec/internal'
 import { byteString, like, map, s32, s64, sameAs, since, struct, u64 } from '@cephwire/codec/struct'
 import type { Json, Value, WireType } from '@cephwire/codec/struct'
 
@@ -84,7 +84,7 @@ function dumpSum(sum: ObjectStatSum) {
 export interface ObjectStatSumJson extends ReturnType<typeof dumpSum> {}
 
 const sum: WireType<ObjectStatSum, ObjectStatSumJson> = like(objectStatSum, { json: dumpSum })
-export const objectStatSumCodec = printed(sum)
+export const objectStatSumCodec = withOwnJson(sum)
 
 /** Wire type of `object_stat_collection_t`: object counters, in total and by category. */
 const collection = struct(
@@ -95,7 +95,7 @@ const collection = struct(
     catSum: map(byteString, sum)
   }
 )
-export const objectStatCollectionCodec = printed(collection)
+export const objectStatCollectionCodec = withOwnJson(collection)
 const dumpedAsSigned = like(u64, { json: dumpInt })
 
 const storeStatfs = struct(
@@ -120,7 +120,7 @@ const storeStatfs = struct(
 /** Object store usage in bytes (`store_statfs_t`). For a pool, `total` and `available` are 0. */
 export interface StoreStatfs extends Value<typeof storeStatfs> {}
 export interface StoreStatfsJson extends Json<typeof storeStatfs> {}
-export const storeStatfsCodec: WireType<StoreStatfs, StoreStatfsJson> = printed(storeStatfs)
+export const storeStatfsCodec: WireType<StoreStatfs, StoreStatfsJson> = withOwnJson(storeStatfs)
 
 const poolStat = struct(
   {
@@ -160,7 +160,7 @@ function dumpPool(pool: PoolStat) {
 export interface PoolStatJson extends ReturnType<typeof dumpPool> {}
 
 /** Codec for `pool_stat_t`. An MGetPoolStatsReply carries one for each pool. */
-export const poolStatCodec: WireType<PoolStat, PoolStatJson> = printed(like(poolStat, { json: dumpPool }))
+export const poolStatCodec: WireType<PoolStat, PoolStatJson> = withOwnJson(like(poolStat, { json: dumpPool }))
 
 /** Converts a pool's statistics to JSON as `ceph pg dump pools` and `ceph report` print them. */
 export const poolStatToJson = poolStatCodec.json

@@ -131,7 +131,7 @@ const optionKinds = {
   raw: { ...watchOptions, type: 'size' } satisfies OptionKinds<RawWatchOptions>
 } as const satisfies Record<keyof MonWatch, object>
 
-const printableConfig = jsonDecorator<ReadonlyMap<string, string>>(toJson)
+const withConfigJson = jsonDecorator<ReadonlyMap<string, string>>(toJson)
 
 export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): MonWatch {
   /** Validates the options of a method, and adds the hold on the process unless the watcher is in the background. */
@@ -188,7 +188,7 @@ export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): M
       subscriptions.open(
         'config',
         maps.configFeed,
-        new LatestBuffer(config => printableConfig(new Map(config)), sameMap),
+        new LatestBuffer(config => withConfigJson(new Map(config)), sameMap),
         checked('config', options)
       ),
     health(options) {

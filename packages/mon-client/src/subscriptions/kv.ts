@@ -13,7 +13,7 @@ export interface KVUpdate {
   readonly data: ReadonlyMap<string, Buffer | undefined>
 }
 
-const printableUpdate = jsonDecorator<KVUpdate>(fieldsToJson)
+const withUpdateJson = jsonDecorator<KVUpdate>(fieldsToJson)
 
 export const kvFeed: Feed<KVUpdate> = {
   type: MKVData.type,
@@ -69,7 +69,7 @@ export class KVBuffer implements WatchBuffer<KVUpdate, KVUpdate> {
   take(): KVUpdate | undefined {
     const update = this.#waiting
     this.#waiting = undefined
-    return update && printableUpdate(update)
+    return update && withUpdateJson(update)
   }
 
   reset(): void {

@@ -55,7 +55,7 @@ export interface WatchedLogEntry extends LogEntry {
   readonly lost: number
 }
 
-const printableEntry = jsonDecorator<WatchedLogEntry>(fieldsToJson)
+const withEntryJson = jsonDecorator<WatchedLogEntry>(fieldsToJson)
 
 export const logFeed: Feed<readonly LogEntry[]> = {
   type: MLog.type,
@@ -114,6 +114,6 @@ export class LogBuffer implements WatchBuffer<readonly LogEntry[], WatchedLogEnt
 
   take(): WatchedLogEntry | undefined {
     const next = this.#backlog.take()
-    return next && printableEntry({ ...next.value, lost: next.lost })
+    return next && withEntryJson({ ...next.value, lost: next.lost })
   }
 }

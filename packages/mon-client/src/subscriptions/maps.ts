@@ -89,11 +89,11 @@ function afterStructHeader(bytes: Uint8Array): Reader {
 const epochOf = (bytes: Uint8Array): number => afterStructHeader(bytes).field('epoch', r => r.u32())
 
 /** Adds a JSON form to a monmap update, without the redundant encoded bytes. */
-const printableUpdate = jsonDecorator<MonMapUpdate>(({ epoch, map }) => ({ epoch, map }))
+const withUpdateJson = jsonDecorator<MonMapUpdate>(({ epoch, map }) => ({ epoch, map }))
 
 /** Returns a monmap update for one watcher. The decoded map is frozen, and so can be shared. */
 export const ownMonMapUpdate = ({ epoch, map, bytes }: MonMapUpdate, reset: boolean): MonMapUpdate =>
-  printableUpdate({ epoch, map, bytes: copyBuffer(bytes), ...(reset && { reset }) })
+  withUpdateJson({ epoch, map, bytes: copyBuffer(bytes), ...(reset && { reset }) })
 
 export const monMapFeed: Feed<MonMapUpdate> = {
   type: MMonMap.type,

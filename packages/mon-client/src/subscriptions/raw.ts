@@ -52,7 +52,7 @@ export function rawFeedFor(name: string, type: number | undefined): Feed<unknown
   throw invalidArgument('type', `Unknown subscription ${name}: specify its message type with the option "type"`)
 }
 
-const printableUpdate = jsonDecorator<RawUpdate>(fieldsToJson)
+const withUpdateJson = jsonDecorator<RawUpdate>(fieldsToJson)
 
 /** Maximum number of messages that are buffered for a slow consumer (docs/limits.md). */
 const MAX_WAITING = 1000
@@ -72,7 +72,7 @@ export class RawBuffer implements WatchBuffer<unknown, RawUpdate> {
 
   take(): RawUpdate | undefined {
     const next = this.#backlog.take()
-    return next && printableUpdate({ ...next.value, message: copyMessage(next.value.message), lost: next.lost })
+    return next && withUpdateJson({ ...next.value, message: copyMessage(next.value.message), lost: next.lost })
   }
 }
 

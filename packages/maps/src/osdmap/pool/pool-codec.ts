@@ -2,7 +2,7 @@
   Codec and JSON of pg_pool_t                src/osd/osd_types.cc
 */
 import { CephFeature, haveFeature } from '@cephwire/codec'
-import { defined, dumped, immutable, jsonDecorator, NO_TAIL, readTail } from '@cephwire/codec/internal'
+import { defined, immutable, jsonDecorator, NO_TAIL, readTail, withBigintJson } from '@cephwire/codec/internal'
 import { PoolFlag, poolFlagNames } from '../flags.js'
 import { pgPoolTable } from './pool.js'
 import { Release } from '../../releases.js'
@@ -205,5 +205,5 @@ export function pgPoolToJson(
   }
   const all = Object.assign(json, derived) as unknown as Record<string, unknown>
   const names = release >= Release.Tentacle ? JSON_KEYS : JSON_KEYS_BEFORE_TENTACLE
-  return dumped(Object.fromEntries(names.map(name => [name, all[name]])) as unknown as PgPoolJson)
+  return withBigintJson(Object.fromEntries(names.map(name => [name, all[name]])) as unknown as PgPoolJson)
 }
