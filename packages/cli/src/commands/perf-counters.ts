@@ -64,16 +64,32 @@ export function valueOf({ section, name, isMonotonic, isAverage }: Counter, now:
   return entries === 0 ? 0 : (since('sum') / entries) * 1000
 }
 
-/** Pattern for a character class of a glob, whose first member may be `]`, a run of `*`, or a punctuation mark. */
-const GLOB_TOKEN = /\[(!?)(.[^\]]*)\]|\*+|\W/g
+/** Pattern for one element of a glob: a character class, whose first member may be `]`, or a single character. */
+const GLOB_TOKEN = /\[(!?)(.[^\]]*)\]|./gs
 
 /** Returns whether a name matches a glob pattern with `*`, `?`, `[a-z]` and `[!a]`. */
 export function globMatches(name: string, pattern: string): boolean {
-  const source = pattern.replace(GLOB_TOKEN, (token, not?: string, members?: string) => {
-    if (members === undefined) return token.startsWith('*') ? '.*' : token === '?' ? '.' : `\\${token}`
-    // A backwards range matches nothing in a glob, but is a syntax error in a RegExp.
-    const valid = members.replace(/.-./g, range => (range[0]! <= range[2]! ? range : ''))
-    return `[${not === '!' ? '^' : ''}${valid.replace(/[\\\]^]/g, '\\$&')}]`
-  })
-  return new RegExp(`^${source}$`).test(name)
+  // The parts between the stars are searched for one after the other. A single RegExp with `.*` for each star would
+  // backtrack exponentially.
+  let rest = name
+  let part = '^'
+  for (const token of pattern.matchAll(GLOB_TOKEN)) {
+    if (token[0] !== '*') {
+      part += regExpSourceOf(token)
+      continue
+    }
+    const match = new RegExp(part, 's').exec(rest)
+    if (match === null) return false
+    rest = rest.slice(match.index + match[0].length)
+    part = ''
+  }
+  return new RegExp(`${part}$`, 's').test(rest)
+}
+
+/** Translates a match of GLOB_TOKEN other than `*`. */
+function regExpSourceOf([token, not, members]: RegExpExecArray): string {
+  if (members === undefined) return token === '?' ? '.' : token.replace(/\W/, '\\$&')
+  // A backwards range matches nothing in a glob, but is a syntax error in a RegExp.
+  const valid = members.replace(/.-./g, range => (range[0]! <= range[2]! ? range : ''))
+  return `[${not === '!' ? '^' : ''}${valid.replace(/[\\\]^]/g, '\\$&')}]`
 }

@@ -53,6 +53,10 @@ describe('globMatches()', () => {
       expect(globMatches(name, pattern)).to.equal(matches)
     })
   }
+
+  it('globMatches() does not backtrack exponentially on a pattern with many wildcards', () => {
+    expect(globMatches('a'.repeat(5000), `${'*a'.repeat(500)}b`)).to.equal(false)
+  })
 })
 
 describe('perf counters', () => {
