@@ -134,13 +134,23 @@ export async function connectCluster(line: CommandLine, io: Io, overrides: Overr
 /** Level of `--debug-ms` from which the debug log shows each frame. */
 const FRAMES_DEBUG_LEVEL = 10
 
-/** Turns the debug log on if the command line has `--debug-ms N` or `--debug-monc N`. Of Ceph's form `N/M`, only N is printed. */
-export function applyDebugFlags({ overrides }: CommandLine, io: Io): void {
-  const levelOf = (name: string): number =>
-    Number.parseInt(overrides.findLast(({ option }) => option === name)?.value ?? '0')
+/** Returns the level of a debug option on the command line, or 0. In Ceph's form `N/M`, N is the level that is printed. */
+function debugLevel({ overrides }: CommandLine, name: string): number {
+  const level = Number.parseInt(overrides.findLast(({ option }) => option === name)?.value ?? '0', 10)
+  if (level >= 0) return level
+  throw new UsageError(`--${name.replace('_', '-')} takes a level of 0 or more, such as 1 or 1/5`)
+}
+
+/**
+ * Turns the debug log on if the command line has `--debug-ms N` or `--debug-monc N`.
+ * @throws UsageError for an invalid level
+ */
+export function applyDebugFlags(line: CommandLine, io: Io): void {
+  const messengerLevel = debugLevel(line, 'debug_ms')
+  const monClientLevel = debugLevel(line, 'debug_monc')
   const sections: DebugSection[] = []
-  if (levelOf('debug_ms') > 0 || levelOf('debug_monc') > 0) sections.push('cephwire')
-  if (levelOf('debug_ms') >= FRAMES_DEBUG_LEVEL) sections.push('cephwire:frames')
+  if (messengerLevel > 0 || monClientLevel > 0) sections.push('cephwire')
+  if (messengerLevel >= FRAMES_DEBUG_LEVEL) sections.push('cephwire:frames')
   setDebugOutput({ sections, write: line => void write(io.stderr, line).catch(() => undefined) })
 }
 

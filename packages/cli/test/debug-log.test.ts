@@ -50,6 +50,14 @@ describe('the debug log of cephwire', () => {
     expect(log).to.include('an unauthenticated client is closed')
   })
 
+  for (const line of ['fsid --debug-ms all', 'doctor --debug-ms=-1', 'rados lspools --debug-ms 1 --debug-monc on']) {
+    it(`cephwire refuses the debug level in "${line}"`, async () => {
+      const io = fakeIo()
+      expect(await run([...line.split(' '), '--no-config-file', '-m', cluster.monHost], io)).not.to.equal(0)
+      expect(io.stderr.text()).to.match(/--debug-\w+ takes a level of 0 or more/)
+    })
+  }
+
   it('with the level 0 there is no log, and the channels have no subscriber', async () => {
     expect(await logOf('fsid --debug-ms 0/5')).to.equal('')
     expect(
