@@ -24,7 +24,7 @@ export interface Transport {
    */
   end?(): Promise<void>
   /**
-   * Closes the transport immediately. `chunks` then throws `cause`, or ends if there is none. May be called more than once.
+   * Closes the transport immediately. `chunks` then throws `cause`, or ends normally without a cause. May be called more than once.
    *
    * With a cause the connection is abandoned, and the transport discards as many undelivered bytes as it can. A TCP socket is
    * reset, because the kernel would otherwise retransmit them for minutes.

@@ -12,7 +12,7 @@ import type { CommandLine } from '../client.js'
 import type { Io, Output } from '../io.js'
 import type { Change, Kind } from './kinds.js'
 
-/** Milliseconds to wait for the quorum after the session is lost, before each attempt to find out why there is none. */
+/** Milliseconds to wait for a quorum after the session is lost. Each time this expires, the outage is diagnosed. */
 const QUORUM_TIMEOUT_MS = 5000
 
 /** Runs `cephwire watch`: prints a line for each change that the monitors report, until ^C. */

@@ -489,7 +489,7 @@ describe('copying between two file systems', () => {
         expect(exitCode).to.equal(0)
         expect(stderr.replace(/ \(.*/g, '').split('\n')).to.have.members([
           'Warning: cannot keep ACLs and extended attributes',
-          'Warning: cannot keep special files of type fifo',
+          'Warning: cannot keep special files of type fifo, which are skipped',
           ''
         ])
       }

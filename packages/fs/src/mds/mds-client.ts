@@ -282,8 +282,8 @@ export class MdsClient {
     this.#requests.delete(request.tid)
     request.dequeue?.()
     this.#throttle.remove(request)
-    // A request without waiters has timed out or was aborted, and those behind it often end in the same moment.
-    // Admitting them now would send requests that nobody waits for, so that is left to #scheduleNudge().
+    // A request without waiters has timed out or was aborted, and the queued requests often end in the same moment.
+    // Admitting them now would send requests whose callers have given up, so #scheduleNudge() admits them later.
     if (request.waiters.size > 0) this.#admit()
   }
 

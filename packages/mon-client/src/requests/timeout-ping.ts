@@ -35,7 +35,7 @@ export class TimeoutPing implements TimeoutExplainer {
   /** Whether the monitor of the current session has been pinged. */
   #pingedSession = false
   #pingedAt = -Infinity
-  /** Clock time of the first ping on the session since the last reply; Infinity if there is none. */
+  /** Clock time of the first ping on the session since the last reply, or Infinity if no ping is unanswered. */
   #unansweredSince = Infinity
   /** Clock time at which `#status` arrived. */
   #seenAt = -Infinity
@@ -48,7 +48,10 @@ export class TimeoutPing implements TimeoutExplainer {
     this.#init = init
   }
 
-  /** Returns the cause of a timeout. Makes the client leave a monitor that has had the full time for the ping, and has not replied. */
+  /**
+   * Returns the cause of a timeout. If the monitor has had the full time for the ping and has not replied, it is reported
+   * to `SessionKeeper.stalled()`, which decides whether the client leaves it.
+   */
   timedOut(facts: CallFacts, timeout: number): TimeoutCause | undefined {
     const { monitor, attempts } = this.#session
     const cause = explainTimeout(facts, { monitor, attempts, pingResult: this.pingResult })
@@ -56,7 +59,7 @@ export class TimeoutPing implements TimeoutExplainer {
     return cause
   }
 
-  /** Result of the recent pings; undefined if they show nothing. A reply stays valid while a later ping is on its way. */
+  /** Result of the recent pings; undefined if they are inconclusive. A reply stays valid while a later ping is in flight. */
   get pingResult(): PingResult | undefined {
     const now = this.#init.clock.now()
     if (now - this.#pingedAt > RESULT_TTL_MS) return undefined

@@ -109,8 +109,8 @@ export class Liveness {
     this.#due = Math.min(this.#due, now + PROBE_DELAY_MS)
   }
 
-  /** Forgets the messages that were sent. Only waiting calls then have a silent monitor probed. */
-  expectNothing(): void {
+  /** Stops expecting a response to the messages sent so far. A silent monitor is then probed early only if a call is waiting. */
+  stopExpectingActivity(): void {
     this.#expectsActivity = false
   }
 

@@ -138,8 +138,8 @@ export class Attributes {
       const owner = await this.#setOwner(file, path, created, wanted)
       let mode = isExact ? withoutForeignIds(wanted, owner) : wanted.mode & 0o777
       const losesGroup = !isExact && owner.gid !== wanted.gid
-      // With another group, users move between the classes "group" and "others". So that nobody gains access, both
-      // classes get only the bits that both had. Multiplying by 0o11 copies those bits into both places.
+      // With another group, users move between the classes "group" and "others". Both classes get only the bits
+      // that both had, so no user gains access. Multiplying by 0o11 copies those bits into both places.
       if (losesGroup) mode &= S_IRWXU | ((mode & (mode >> 3) & 7) * 0o11)
       if (found.includes(true) && (losesGroup || !(await this.#fs.copyAcl(path, temporary)))) {
         await this.#warn('the ACLs of replaced files, which become private', path)

@@ -226,7 +226,7 @@ export class TreeCopy {
     const examine = (): Promise<FileStats> => (entry.path === undefined ? source.lstat(from) : source.stat(from))
     let stats = listed ?? (await examine())
     const type = typeOf(stats)
-    if (!isCopyable(stats) && archive) return this.#warn(`special files of type ${type}`, from)
+    if (!isCopyable(stats) && archive) return this.#warn(`special files of type ${type}, which are skipped`, from)
     if (!isCopyable(stats)) throw refusal(`it is a ${type}`, Errno.EOPNOTSUPP)
     if ((type === 'directory') !== entry.isDirectory) throw changedError()
     let existing = parent.isNew ? undefined : await ifExists(destination.lstat(to))
