@@ -30,14 +30,15 @@ const SLOWEST = [
 ]
 
 /**
- * Orders jobs: the slowest, then those with a cluster, which wait while the others compute.
+ * Orders jobs: the slowest, then those with a cluster, which wait while the others compute. Among equals, the job
+ * with more files starts first.
  * @param {Job} a
  * @param {Job} b
  */
 export function bySlowness(a, b) {
   /** @param {Job} job */
   const rank = ({ name }) => (SLOWEST.includes(name) ? SLOWEST.indexOf(name) : SLOWEST.length + (isReal(name) ? 0 : 1))
-  return rank(a) - rank(b)
+  return rank(a) - rank(b) || b.files.length - a.files.length
 }
 
 /**

@@ -1,11 +1,12 @@
 /** Runs jobs in a fixed pool of processes, and prints their summary. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { basename, join } from 'node:path'
 import { clearInterval, setInterval } from 'node:timers'
 import { parseArgs } from 'node:util'
+import { strip } from '@cephwire/build/typescript/strip.mjs'
 import { FROM_SOURCE, node, root } from '@cephwire/build/workspace.mjs'
 import { bySlowness, isReal } from './jobs.mjs'
 import { summarize } from './summary.mjs'
@@ -56,7 +57,9 @@ export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
   mkdirSync(CACHE, { recursive: true })
   const directory = mkdtempSync(join(CACHE, 'test-run-'))
   process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
-  const imports = await bundleLibraries(directory)
+  const bundling = bundleLibraries(directory)
+  stripSources(jobs)
+  const imports = await bundling
 
   const progress = new Progress(jobs.length)
   const results = new Map()
@@ -93,6 +96,25 @@ async function bundleLibraries(directory) {
   if (code === 0) return JSON.parse(readFileSync(join(directory, 'imports.json'), 'utf8'))
   console.log('failed: the libraries could not be bundled\n0 passed, 1 failed')
   return process.exit(1)
+}
+
+/**
+ * Fills the cache of stripped TypeScript. In a fresh clone, each job would otherwise load the WebAssembly that strips
+ * types, which takes longer than the stripping.
+ * @param {Job[]} jobs
+ */
+function stripSources(jobs) {
+  for (const directory of new Set(jobs.map(job => join(root, job.directory)))) {
+    for (const name of readdirSync(directory, { recursive: true, encoding: 'utf8' })) {
+      if (!/^(src|test|testing)\b.*\.ts$/.test(name)) continue
+      try {
+        strip(readFileSync(join(directory, name), 'utf8'))
+      } catch (error) {
+        // The job that imports the file reports a syntax error, and the other jobs still run.
+        if (!(error instanceof SyntaxError)) throw error
+      }
+    }
+  }
 }
 
 /**
