@@ -43,7 +43,9 @@ describe('a peer that is not a monitor', () => {
   const sockets = new Set<Socket>()
   const servers: Server[] = []
   // Loads the lazy modules first, so that loading does not count against the first test's time limit.
-  before(() => run(['ping', 'osd.0'], fakeIo()))
+  before(() =>
+    run(['--no-config-file', '-m', 'v1:127.0.0.1:1', '--key', KEY, '--connect-timeout', '1', 'fsid'], fakeIo())
+  )
   after(() => {
     for (const socket of sockets) socket.destroy()
     for (const server of servers) server.close()

@@ -49,7 +49,7 @@ describe('secrets used by a cephwire process', function () {
       Buffer.from(`[global]\nmon_host = ${cluster.monHost}\nkeyring = ${keyring.replaceAll('\\', '/')}\n`)
     )
     const flags = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', '--import', recorder]
-    const child = spawn(process.execPath, [...flags, main, '--conf', conf, '--connect-timeout', '1', ...args], {
+    const child = spawn(process.execPath, [...flags, main, '--conf', conf, ...args], {
       env: { ...process.env, NODE_DEBUG: 'cephwire*', CANARY_SECRETS: secrets, CANARY_HEAP: heap },
       stdio: ['ignore', 'pipe', 'pipe']
     })
@@ -65,12 +65,14 @@ describe('secrets used by a cephwire process', function () {
   })
 
   const status = ['--verbose', 'status']
+  // Only a run that cannot connect gets a timeout, since a loaded machine may need longer for a good handshake.
+  const briefly = ['--connect-timeout', '1']
   const cases: readonly (readonly [what: string, args: readonly string[], faults?: Faults, key?: string])[] = [
     ['of a successful command', status],
     ['of a command that the cluster rejects', ['--verbose', 'osd', 'out', '7']],
     ['after an authentication failure', status, {}, WRONG_KEY],
-    ['after a monitor sends a corrupt frame', status, { corruptFrame: 5 }],
-    ['of doctor after a monitor drops the connection', ['doctor'], { dropAfterFrame: 4 }]
+    ['after a monitor sends a corrupt frame', [...briefly, ...status], { corruptFrame: 5 }],
+    ['of doctor after a monitor drops the connection', [...briefly, 'doctor'], { dropAfterFrame: 4 }]
   ]
   for (const [what, args, faults = {}, key] of cases) {
     it(`no key or session secret appears in the output and the full debug log ${what}`, async () => {

@@ -91,7 +91,9 @@ describe('cephwire rbd without Ceph', () => {
   })
 
   it('rbd export shows its progress on a terminal, except with --no-progress', async () => {
-    const { code, stderr } = await rbd(`export disk ${file('shown')}`, { isTTY: true })
+    // A dumb terminal gets no spinner, which would appear if connecting took a second.
+    const terminal = { isTTY: true, env: { TERM: 'dumb' } }
+    const { code, stderr } = await rbd(`export disk ${file('shown')}`, terminal)
     expect(code).to.equal(0)
     const shown = [33, 66, 99, 100].map(percent => `\rExporting image: ${percent}% complete...`)
     // The rate appears only if the export takes a second.
@@ -100,7 +102,7 @@ describe('cephwire rbd without Ceph', () => {
       .replace(/ [\d.]+ \w*B\/s, \w+ left/g, '')
       .replace(/ +(?=[\r\n])/g, '')
     expect(text).to.equal(`${shown.join('')}\rExporting image: 100% complete...done.\n`)
-    const silent = await rbd(`export disk ${file('silent')} --no-progress`, { isTTY: true })
+    const silent = await rbd(`export disk ${file('silent')} --no-progress`, terminal)
     expect(silent.stderr.text()).to.equal('')
   })
 
