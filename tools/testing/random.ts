@@ -19,5 +19,5 @@ export function createRandom(seed: number): Random {
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 0x1_0000_0000
   }
   const below = (bound: number): number => Math.floor(next() * bound)
-  return { seed, next, below, bytes: length => Uint8Array.from({ length }, () => below(256)) }
+  return { seed, next, below, bytes: length => new Uint8Array(length).map(() => below(256)) }
 }

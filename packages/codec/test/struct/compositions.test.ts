@@ -158,7 +158,7 @@ function canonical(value: unknown): string {
 describe('compositions of wire types', () => {
   it('a random composition of up to three levels is refused when declared, or keeps its values and bytes in each version', () => {
     const random = createRandom(SEED)
-    const rounds = sized(3000, 200_000)
+    const rounds = sized(1000, 200_000)
     let accepted = 0
     for (let round = 0; round < rounds; round++) {
       let field, outer

@@ -1,4 +1,5 @@
 import { decodeFront, MMonGetOSDMap } from '@cephwire/messages'
+import { IS_FULL_SIZE } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { encodeGetOsdMaps, OsdMapsCollector } from '../../src/operations/osd-maps.js'
 import { FSID, received } from '../support/monmaps.js'
@@ -175,8 +176,9 @@ describe('OSDMapsCollector', () => {
     expect(collector.result.maps.get(1)).to.deep.equal(bytesOf(1))
   })
 
-  it('OSDMapsCollector throws a RangeError beyond 65,536 maps or 1 GiB', () => {
-    const everything = { from: 1, to: 0xffffffff, kind: 'maps' } as const
+  const everything = { from: 1, to: 0xffffffff, kind: 'maps' } as const
+
+  it('OSDMapsCollector throws a RangeError beyond 65,536 maps', () => {
     const monitor = Object.assign(new Monitor(), { newest: 0xffffffff })
     const many = new OsdMapsCollector(FSID, everything)
     expect(many.take(monitor.message(mapsOf(1, 65_536), NONE))).to.equal('request')
@@ -184,11 +186,21 @@ describe('OSDMapsCollector', () => {
       RangeError,
       'request a smaller range'
     )
-    const large = new OsdMapsCollector(FSID, everything)
-    const mebibytes = new Uint8Array(1024 * 1024)
-    for (let epoch = 1; epoch <= 1024; epoch++) large.take(monitor.message(new Map([[epoch, mebibytes]]), NONE))
-    expect(() => large.take(monitor.message(mapsOf(1025, 1025), NONE))).to.throw(RangeError, 'request a smaller range')
   })
+
+  // Filling a gibibyte takes seconds, so this test belongs to the long run.
+  if (IS_FULL_SIZE) {
+    it('OSDMapsCollector throws a RangeError beyond 1 GiB', () => {
+      const monitor = Object.assign(new Monitor(), { newest: 0xffffffff })
+      const large = new OsdMapsCollector(FSID, everything)
+      const mebibytes = new Uint8Array(1024 * 1024)
+      for (let epoch = 1; epoch <= 1024; epoch++) large.take(monitor.message(new Map([[epoch, mebibytes]]), NONE))
+      expect(() => large.take(monitor.message(mapsOf(1025, 1025), NONE))).to.throw(
+        RangeError,
+        'request a smaller range'
+      )
+    })
+  }
 
   for (const [from, to] of [
     [0, 1],

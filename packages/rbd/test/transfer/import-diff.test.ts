@@ -66,32 +66,6 @@ describe('Image#importDiff()', () => {
   const expectRestored = async (): Promise<void> =>
     void expect(await historyOf(target)).to.deep.equal(await historyOf(source))
 
-  for (const [perObject, opsPerObject] of [
-    [16, 1],
-    [300, 3]
-  ] as const) {
-    it(`a diff with ${perObject} records per object is written with ${opsPerObject} ops per object`, async () => {
-      const image = await f.rbd.create('rbd/small', 5 * OBJECT, { objectSize: OBJECT })
-      const expected = Buffer.alloc(image.size)
-      const records = Array.from({ length: 5 * perObject }, (_, i) => {
-        const offset = Math.floor(i / perObject) * OBJECT + (i % perObject) * 8
-        expected.fill(1 + (i % 255), offset, offset + 4)
-        return ['w', offset, 4, expected.subarray(offset, offset + 4)]
-      })
-      expect(await countDataOps(image, assemble('s', image.size, ...records.flat(), 'e'))).to.equal(5 * opsPerObject)
-      expect((await image.read()).equals(expected)).to.equal(true)
-    })
-  }
-
-  it('the blocks of zeros within a record are zeroed by the op that writes its data', async () => {
-    const image = await f.rbd.create('rbd/holes', 64 * KiB, { objectSize: 64 * KiB })
-    await fill(f.rbd, 'rbd/holes', [0, 64 * KiB, 1])
-    const data = Buffer.alloc(48 * KiB)
-    for (const block of [2, 5, 11]) data.fill(block, block * 4 * KiB, (block + 1) * 4 * KiB)
-    expect(await countDataOps(image, assemble('s', image.size, 'w', 0, data.length, data, 'e'))).to.equal(1)
-    expect((await image.read()).equals(Buffer.concat([data, Buffer.alloc(16 * KiB, 1)]))).to.equal(true)
-  })
-
   it('importDiff() restores snapshots and size changes from a file or from a stream of one-byte chunks', async () => {
     await target.importDiff(streamOf(diff, 1))
     await source.resize(100, { allowShrink: true })
@@ -127,37 +101,6 @@ describe('Image#importDiff()', () => {
     await clone.importDiff(streamOf(shrink))
     expect(await clone.at('y').read()).to.deep.equal(Buffer.alloc(OBJECT, 9))
   })
-
-  it('importDiff() of a shrinking diff with more data than it buffers can be run again after the shrink was interrupted', async () => {
-    const size = 80 * 2 ** 20
-    const large = await f.rbd.create('rbd/large', 2 * size)
-    await fill(f.rbd, large.spec, [size + OBJECT, OBJECT, 9])
-    await large.createSnapshot('x')
-    const shrink = [
-      assemble('f', text('x'), 't', text('y'), 's', size, 'w', 0, size),
-      Buffer.alloc(size, 1),
-      Buffer.from('e')
-    ]
-    failOnce(f.cluster, 'rbd.set_size')
-    await rejection(large.importDiff(Readable.from(shrink)))
-    await large.importDiff(Readable.from(shrink))
-    expect(await large.at('y').read({ offset: size - 2 })).to.deep.equal(Buffer.of(1, 1))
-  })
-
-  it('importDiff() can be run again after many records of zeros, and still applies one that was missed', async () => {
-    // The records fill the buffer of the verification: in the long run by their number, and otherwise with the help of data.
-    const [count, bytes] = [IS_FULL_SIZE ? 270_000 : 3, 68 * MiB]
-    const image = await f.rbd.create('rbd/zeros', count * OBJECT + bytes)
-    await fill(f.rbd, image.spec, [OBJECT, 1, 9])
-    await image.createSnapshot('x')
-    await fill(f.rbd, image.spec, [count * OBJECT, bytes, 1])
-    const zeros = Array.from({ length: count }, (_, i) =>
-      Buffer.concat([Buffer.from('z'), u64(i * OBJECT), u64(OBJECT)])
-    )
-    const head = assemble('f', text('x'), 's', image.size, Buffer.concat(zeros), 'w', count * OBJECT, bytes)
-    await image.importDiff(Readable.from([head, Buffer.alloc(bytes, 1), Buffer.from('e')]))
-    expect(await image.read({ offset: OBJECT, length: 1 })).to.deep.equal(Buffer.of(0))
-  }).timeout(120_000)
 
   it('importDiff() takes chunks of another realm, as Buffers are under jsdom', async () => {
     await target.importDiff(Readable.from([(runInNewContext('Uint8Array') as typeof Uint8Array).from(diff)]))
@@ -249,27 +192,6 @@ describe('Image#importDiff()', () => {
     expect((await target.at('c').read()).equals(expected)).to.equal(true)
   })
 
-  it('importDiff() of a diff that is too large to hold can be retried after an interruption near the end of the stream', async function () {
-    this.timeout(120_000)
-    const size = sized(40, 80) * MiB
-    const large = assemble('t', text('s'), 's', size, 'w', 0, size, Buffer.alloc(size, 'data'), 'e')
-    const image = await f.rbd.create('vms/large', 0)
-    await rejection(image.importDiff(streamOf(large.subarray(0, size - 3 * MiB), MiB)))
-    // Another client writes after the resumed import has compared that place, but before it has the lock.
-    const other = await (await f.connect()).rbd.open(image.spec, { writable: true })
-    async function* withStrayWrite(): AsyncGenerator<Buffer> {
-      yield large.subarray(0, 30 * MiB)
-      await other.write('stray')
-      yield large.subarray(30 * MiB)
-    }
-    expect(await rejection(image.importDiff(withStrayWrite()))).to.include({ code: 'ESTALE' })
-    await other.write('datad')
-    await other.close()
-    await image.importDiff(streamOf(large, MiB))
-    for (const offset of [0, size - 10 * MiB, size - 4])
-      expect(await image.read({ offset, length: 4, encoding: 'utf8' })).to.equal('data')
-  })
-
   const start = ['f', text('a'), 't', text('c'), 's', 6 * OBJECT] as const
   for (const [what, [code, damaged]] of Object.entries<readonly [string, Buffer]>({
     'the banner of a different format': ['EINVAL', Buffer.from('rbd image v2\nE')],
@@ -311,6 +233,88 @@ describe('Image#importDiff()', () => {
     expect(stalled.destroyed).to.equal(true)
     await target.importDiff(streamOf(diff))
     await expectRestored()
+  })
+})
+
+describe('Image#importDiff() of a hand-assembled diff', () => {
+  const f = useFixture()
+
+  for (const [perObject, opsPerObject] of [
+    [16, 1],
+    [300, 3]
+  ] as const) {
+    it(`a diff with ${perObject} records per object is written with ${opsPerObject} ops per object`, async () => {
+      const image = await f.rbd.create('rbd/small', 5 * OBJECT, { objectSize: OBJECT })
+      const expected = Buffer.alloc(image.size)
+      const records = Array.from({ length: 5 * perObject }, (_, i) => {
+        const offset = Math.floor(i / perObject) * OBJECT + (i % perObject) * 8
+        expected.fill(1 + (i % 255), offset, offset + 4)
+        return ['w', offset, 4, expected.subarray(offset, offset + 4)]
+      })
+      expect(await countDataOps(image, assemble('s', image.size, ...records.flat(), 'e'))).to.equal(5 * opsPerObject)
+      expect((await image.read()).equals(expected)).to.equal(true)
+    })
+  }
+
+  it('the blocks of zeros within a record are zeroed by the op that writes its data', async () => {
+    const image = await f.rbd.create('rbd/holes', 64 * KiB, { objectSize: 64 * KiB })
+    await fill(f.rbd, 'rbd/holes', [0, 64 * KiB, 1])
+    const data = Buffer.alloc(48 * KiB)
+    for (const block of [2, 5, 11]) data.fill(block, block * 4 * KiB, (block + 1) * 4 * KiB)
+    expect(await countDataOps(image, assemble('s', image.size, 'w', 0, data.length, data, 'e'))).to.equal(1)
+    expect((await image.read()).equals(Buffer.concat([data, Buffer.alloc(16 * KiB, 1)]))).to.equal(true)
+  })
+
+  it('importDiff() of a shrinking diff with more data than it buffers can be run again after the shrink was interrupted', async () => {
+    const size = 80 * 2 ** 20
+    const large = await f.rbd.create('rbd/large', 2 * size)
+    await fill(f.rbd, large.spec, [size + OBJECT, OBJECT, 9])
+    await large.createSnapshot('x')
+    const shrink = [
+      assemble('f', text('x'), 't', text('y'), 's', size, 'w', 0, size),
+      Buffer.alloc(size, 1),
+      Buffer.from('e')
+    ]
+    failOnce(f.cluster, 'rbd.set_size')
+    await rejection(large.importDiff(Readable.from(shrink)))
+    await large.importDiff(Readable.from(shrink))
+    expect(await large.at('y').read({ offset: size - 2 })).to.deep.equal(Buffer.of(1, 1))
+  })
+
+  it('importDiff() can be run again after many records of zeros, and still applies one that was missed', async () => {
+    // The records fill the buffer of the verification: in the long run by their number, and otherwise with the help of data.
+    const [count, bytes] = [IS_FULL_SIZE ? 270_000 : 3, 68 * MiB]
+    const image = await f.rbd.create('rbd/zeros', count * OBJECT + bytes)
+    await fill(f.rbd, image.spec, [OBJECT, 1, 9])
+    await image.createSnapshot('x')
+    await fill(f.rbd, image.spec, [count * OBJECT, bytes, 1])
+    const zeros = Array.from({ length: count }, (_, i) =>
+      Buffer.concat([Buffer.from('z'), u64(i * OBJECT), u64(OBJECT)])
+    )
+    const head = assemble('f', text('x'), 's', image.size, Buffer.concat(zeros), 'w', count * OBJECT, bytes)
+    await image.importDiff(Readable.from([head, Buffer.alloc(bytes, 1), Buffer.from('e')]))
+    expect(await image.read({ offset: OBJECT, length: 1 })).to.deep.equal(Buffer.of(0))
+  }).timeout(120_000)
+
+  it('importDiff() of a diff that is too large to hold can be retried after an interruption near the end of the stream', async function () {
+    this.timeout(120_000)
+    const size = sized(40, 80) * MiB
+    const large = assemble('t', text('s'), 's', size, 'w', 0, size, Buffer.alloc(size, 'data'), 'e')
+    const image = await f.rbd.create('vms/large', 0)
+    await rejection(image.importDiff(streamOf(large.subarray(0, size - 3 * MiB), MiB)))
+    // Another client writes after the resumed import has compared that place, but before it has the lock.
+    const other = await (await f.connect()).rbd.open(image.spec, { writable: true })
+    async function* withStrayWrite(): AsyncGenerator<Buffer> {
+      yield large.subarray(0, 30 * MiB)
+      await other.write('stray')
+      yield large.subarray(30 * MiB)
+    }
+    expect(await rejection(image.importDiff(withStrayWrite()))).to.include({ code: 'ESTALE' })
+    await other.write('datad')
+    await other.close()
+    await image.importDiff(streamOf(large, MiB))
+    for (const offset of [0, size - 10 * MiB, size - 4])
+      expect(await image.read({ offset, length: 4, encoding: 'utf8' })).to.equal('data')
   })
 })
 
