@@ -29,7 +29,8 @@ export function useFixture(options: TestClusterOptions = {}): Fixture {
   let first: Client
   const clients: Rados[] = []
   const connectClient: Fixture['connect'] = async (radosOptions = {}) => {
-    const rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey, ...radosOptions })
+    // Encrypting the monitor session would only cost time here.
+    const rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey, msMode: 'crc', ...radosOptions })
     clients.push(rados)
     return { rados, rbd: new Rbd(rados), pool: await rados.openPool('rbd') }
   }
