@@ -109,9 +109,8 @@ function stripSources(jobs) {
       if (!/^(src|test|testing)\b.*\.ts$/.test(name)) continue
       try {
         strip(readFileSync(join(directory, name), 'utf8'))
-      } catch (error) {
-        // The job that imports the file reports a syntax error, and the other jobs still run.
-        if (!(error instanceof SyntaxError)) throw error
+      } catch {
+        // The file may be an editor's lock file. A job that imports a broken file reports the error itself.
       }
     }
   }
