@@ -65,7 +65,7 @@ export function valueOf({ section, name, isMonotonic, isAverage }: Counter, now:
 }
 
 /** Pattern for one element of a glob: a character class, whose first member may be `]`, or a single character. */
-const GLOB_TOKEN = /\[(!?)(.[^\]]*)\]|./gs
+const GLOB_TOKEN = /\[(!|(?!!))(.[^\]]*)\]|./gs
 
 /** Returns whether a name matches a glob pattern with `*`, `?`, `[a-z]` and `[!a]`. */
 export function globMatches(name: string, pattern: string): boolean {
@@ -88,8 +88,11 @@ export function globMatches(name: string, pattern: string): boolean {
 
 /** Translates a match of GLOB_TOKEN other than `*`. */
 function regExpSourceOf([token, not, members]: RegExpExecArray): string {
-  if (members === undefined) return token === '?' ? '.' : token.replace(/\W/, '\\$&')
+  const escape = (char: string): string => char.replace(/\W/, '\\$&')
+  if (members === undefined) return token === '?' ? '.' : escape(token)
   // A backwards range matches nothing in a glob, but is a syntax error in a RegExp.
-  const valid = members.replace(/.-./g, range => (range[0]! <= range[2]! ? range : ''))
-  return `[${not === '!' ? '^' : ''}${valid.replace(/[\\\]^]/g, '\\$&')}]`
+  const ranges = members.replace(/(.)(?:-(.))?/gs, (_range, from: string, to: string = from) =>
+    from <= to ? `${escape(from)}-${escape(to)}` : ''
+  )
+  return `[${not === '!' ? '^' : ''}${ranges}]`
 }
