@@ -1,6 +1,7 @@
 import { hasSubscribers } from 'node:diagnostics_channel'
 import { run } from '@cephwire/cli'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { stepTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { fakeIo } from './support/io.js'
 import type { TestCluster } from '@cephwire/test-monitor'
@@ -41,10 +42,11 @@ describe('the debug log of cephwire', () => {
   })
 
   it('--debug-monc 1 shows the lookup of a name, and why a dial has failed', async () => {
+    const restoreTime = stepTime()
     const log = await logOf(
       'fsid --debug-monc 1 --connect-timeout 1',
       `v2:localhost:${cluster.monitor('a').v1Addr.port}`
-    )
+    ).finally(restoreTime)
     expect(log).to.match(/DNS lookup of localhost \(.+\): done/)
     expect(log).to.match(/not connected after \d+ ms, in BANNER_CONNECTING: .* speaks msgr1/)
     expect(log).to.include('an unauthenticated client is closed')

@@ -55,8 +55,12 @@ describe('secrets used by a cephwire process', function () {
     })
     const output: Buffer[] = []
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => output.push(chunk))
+    // A fault ends once it has broken a connection, so the command needs no timeout, which a loaded machine could miss.
+    child.stderr.on('data', () => {
+      if (Buffer.concat(output).includes('not connected after')) cluster.monitor('a').faults.clear()
+    })
     await once(child, 'close')
-    const used = readFileSync(secrets, 'utf8').trimEnd().split('\n')
+    const used = readFileSync(secrets, 'utf8').split('\n').filter(Boolean)
     return { output: Buffer.concat(output), secrets: used.map(line => Buffer.from(line, 'hex')) }
   }
 
@@ -65,14 +69,12 @@ describe('secrets used by a cephwire process', function () {
   })
 
   const status = ['--verbose', 'status']
-  // Only a run that cannot connect gets a timeout, since a loaded machine may need longer for a good handshake.
-  const briefly = ['--connect-timeout', '1']
   const cases: readonly (readonly [what: string, args: readonly string[], faults?: Faults, key?: string])[] = [
     ['of a successful command', status],
     ['of a command that the cluster rejects', ['--verbose', 'osd', 'out', '7']],
     ['after an authentication failure', status, {}, WRONG_KEY],
-    ['after a monitor sends a corrupt frame', [...briefly, ...status], { corruptFrame: 5 }],
-    ['of doctor after a monitor drops the connection', [...briefly, 'doctor'], { dropAfterFrame: 4 }]
+    ['after a monitor sends a corrupt frame', status, { corruptFrame: 5 }],
+    ['of doctor after a monitor drops the connection', ['doctor'], { dropAfterFrame: 4 }]
   ]
   for (const [what, args, faults = {}, key] of cases) {
     it(`no key or session secret appears in the output and the full debug log ${what}`, async () => {
@@ -82,6 +84,7 @@ describe('secrets used by a cephwire process', function () {
         .to.match(/^CEPHWIRE \d+: /m)
         .and.match(/^CEPHWIRE:FRAMES \d+: /m)
         .and.match(/^(?!CEPHWIRE)./m)
+      if (Object.keys(faults).length > 0) expect(ran.output.toString()).to.include('not connected after')
       expect(ran.secrets.length).to.be.greaterThan(0)
       expect(found(ran)).to.equal(0)
     })
