@@ -118,7 +118,8 @@ const codecLibraries = (allowed = []) => [
       .map(name => ({
         name,
         message: `Only packages/codec has a file that imports ${name}; use packed() or decode-only`
-      }))
+      })),
+    patterns: allowed.includes('buffer-layout') ? [] : ['**/buffer-layout.cjs']
   }
 ]
 
@@ -244,6 +245,10 @@ export default defineConfig(
   {
     files: ['packages/codec/src/decode-only.ts'],
     rules: { 'no-restricted-imports': codecLibraries(['binary-parser']) }
+  },
+  {
+    files: ['packages/codec/src/packed.ts'],
+    rules: { 'no-restricted-imports': codecLibraries(['buffer-layout']) }
   },
   {
     files: ['packages/*/src/**/*.ts'],

@@ -69,7 +69,9 @@ describe('arguments', () => {
   })
 
   it("the mode bits and the flags of open() and copyFile() are Node's", () => {
-    for (const [name, value] of Object.entries(constants).filter(([name]) => name in local)) {
+    // On other systems, Node lacks some of the constants.
+    const expected = Object.entries(constants).filter(([name]) => process.platform === 'linux' || name in local)
+    for (const [name, value] of expected) {
       expect(local).to.have.property(name, value)
     }
   })
