@@ -10,6 +10,7 @@ import type { Faults, TestCluster } from '@cephwire/test-monitor'
 const main = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 const recorder = new URL('support/record-secrets.ts', import.meta.url).href
 const WRONG_KEY = 'AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ=='
+const TIMING_OUT = ['--connect-timeout', '1', '--verbose', 'status']
 
 /** Output of a CLI process, and the secrets that it passed to node:crypto. */
 interface Run {
@@ -55,9 +56,10 @@ describe('secrets used by a cephwire process', function () {
     })
     const output: Buffer[] = []
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => output.push(chunk))
-    // A fault ends once it has broken a connection, so the command needs no timeout, which a loaded machine could miss.
+    // A fault ends once it has broken a connection, unless the command is meant to time out.
     child.stderr.on('data', () => {
-      if (Buffer.concat(output).includes('not connected after')) cluster.monitor('a').faults.clear()
+      if (args !== TIMING_OUT && Buffer.concat(output).includes('not connected after'))
+        cluster.monitor('a').faults.clear()
     })
     await once(child, 'close')
     const used = readFileSync(secrets, 'utf8').split('\n').filter(Boolean)
@@ -74,7 +76,7 @@ describe('secrets used by a cephwire process', function () {
     ['of a command that the cluster rejects', ['--verbose', 'osd', 'out', '7']],
     ['after an authentication failure', status, {}, WRONG_KEY],
     ['after a monitor sends a corrupt frame', status, { corruptFrame: 5 }],
-    ['of doctor after a monitor drops the connection', ['doctor'], { dropAfterFrame: 4 }]
+    ['of doctor after a monitor drops the connection', ['--connect-timeout', '100', 'doctor'], { dropAfterFrame: 4 }]
   ]
   for (const [what, args, faults = {}, key] of cases) {
     it(`no key or session secret appears in the output and the full debug log ${what}`, async () => {
@@ -89,6 +91,13 @@ describe('secrets used by a cephwire process', function () {
       expect(found(ran)).to.equal(0)
     })
   }
+
+  it('no key or session secret appears in the error of a command that times out while connecting', async () => {
+    cluster.monitor('a').faults.set({ corruptFrame: 5 })
+    const ran = await run(TIMING_OUT)
+    expect(ran.output.toString()).to.include('within 1000 ms')
+    expect(found(ran)).to.equal(0)
+  })
 
   it('the cephx key loaded from the keyring does not remain on the heap as a string', async () => {
     const heap = file('heap', new Uint8Array(0))
