@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, rmSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
+import { inspect } from 'node:util'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { temporaryDirectory } from './support/files.js'
@@ -10,7 +11,7 @@ import type { Faults, TestCluster } from '@cephwire/test-monitor'
 const main = fileURLToPath(new URL('../src/main.ts', import.meta.url))
 const recorder = new URL('support/record-secrets.ts', import.meta.url).href
 const WRONG_KEY = 'AQDjuAJrD1s3MxAADSnFKqHL0TfhVv6KvUjAZQ=='
-const TIMING_OUT = ['--connect-timeout', '1', '--verbose', 'status']
+const CONNECT_TIMEOUT_ARGS = ['--connect-timeout', '1', '--verbose', 'status']
 
 /** Output of a CLI process, and the secrets that it passed to node:crypto. */
 interface Run {
@@ -25,10 +26,11 @@ function found({ output, secrets }: Run): number {
     Buffer.from(secret.toString('hex')),
     Buffer.from(secret.toString('hex').toUpperCase()),
     Buffer.from(secret.toString('base64').replace(/=+$/, '')),
-    Buffer.from(secret.join()),
-    Buffer.from(secret.join(', '))
+    Buffer.from(secret.join())
   ])
-  return spellings.filter(spelling => output.includes(spelling)).length
+  // util.inspect() puts spaces and line breaks between the bytes.
+  const compact = Buffer.from(output.toString().replace(/\s/g, ''))
+  return spellings.filter(spelling => output.includes(spelling) || compact.includes(spelling)).length
 }
 
 describe('secrets used by a cephwire process', function () {
@@ -58,7 +60,7 @@ describe('secrets used by a cephwire process', function () {
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => output.push(chunk))
     // A fault ends once it has broken a connection, unless the command is meant to time out.
     child.stderr.on('data', () => {
-      if (args !== TIMING_OUT && Buffer.concat(output).includes('not connected after'))
+      if (args !== CONNECT_TIMEOUT_ARGS && Buffer.concat(output).includes('not connected after'))
         cluster.monitor('a').faults.clear()
     })
     await once(child, 'close')
@@ -68,6 +70,13 @@ describe('secrets used by a cephwire process', function () {
 
   it('the test helper that searches for leaked secrets finds the cephx key in the output of `auth get`', async () => {
     expect(found(await run(['auth', 'get', 'client.admin']))).to.be.greaterThan(0)
+  })
+
+  it('the test helper that searches for leaked secrets finds an inspected Buffer or Uint8Array', () => {
+    const secret = Buffer.from(WRONG_KEY, 'base64')
+    for (const bytes of [secret, new Uint8Array(secret)]) {
+      expect(found({ output: Buffer.from(inspect(bytes)), secrets: [secret] })).to.equal(1)
+    }
   })
 
   const status = ['--verbose', 'status']
@@ -94,7 +103,7 @@ describe('secrets used by a cephwire process', function () {
 
   it('no key or session secret appears in the error of a command that times out while connecting', async () => {
     cluster.monitor('a').faults.set({ corruptFrame: 5 })
-    const ran = await run(TIMING_OUT)
+    const ran = await run(CONNECT_TIMEOUT_ARGS)
     expect(ran.output.toString()).to.include('within 1000 ms')
     expect(found(ran)).to.equal(0)
   })
