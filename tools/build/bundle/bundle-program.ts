@@ -3,7 +3,7 @@ import { basename, join } from 'node:path'
 import { build, stop, transform } from 'esbuild'
 import { builtIn } from './built-in.js'
 import { chunksOf, closure } from './chunk.js'
-import { deferredImports } from './deferred-imports.js'
+import { lazyImports } from './lazy-imports.js'
 import { licensesOf, sbomOf } from './licenses.js'
 import type { BuildOptions, TransformOptions } from 'esbuild'
 import type { Chunk } from './chunk.js'
@@ -49,7 +49,7 @@ const splitOptions = {
   // The bundle must not resolve packages that happen to be installed next to it.
   define: { 'import.meta.url': 'importMetaUrl' },
   logLevel: 'silent',
-  plugins: [builtIn, deferredImports]
+  plugins: [builtIn, lazyImports]
 } as const satisfies BuildOptions
 
 /** Bundles the command line from source. No package needs to be built first. */

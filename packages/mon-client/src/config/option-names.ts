@@ -1,5 +1,5 @@
 import { nearName } from '@cephwire/internal'
-import { deferred } from '../deferred.js'
+import { lazyImport } from '../lazy-import.js'
 import * as generated from './generated/option-names.js'
 import * as optionTable from './option-table.js'
 import type { OptionTable } from './option-table.js'
@@ -40,7 +40,7 @@ let allOptions: Promise<ReadonlyMap<string, OptionType>> | undefined
  * once.
  */
 export function loadOptions(): Promise<ReadonlyMap<string, OptionType>> {
-  allOptions ??= deferred(generated).then(({ optionNames }) => {
+  allOptions ??= lazyImport(generated).then(({ optionNames }) => {
     const options = new Map(Object.entries(ownOptions))
     for (const [firstWord, suffixes] of Object.entries(optionNames)) {
       for (const suffix of suffixes.split(',')) {
@@ -55,7 +55,7 @@ export function loadOptions(): Promise<ReadonlyMap<string, OptionType>> {
 
 /** Returns the table that says which Ceph options are followed, which are refused, and which have no effect. */
 export async function loadOptionTable(): Promise<OptionTable> {
-  const [{ createOptionTable }, options] = await Promise.all([deferred(optionTable), loadOptions()])
+  const [{ createOptionTable }, options] = await Promise.all([lazyImport(optionTable), loadOptions()])
   return createOptionTable([...options.keys()])
 }
 

@@ -2,7 +2,7 @@ import { InvalidCommandError } from '@cephwire/commands'
 import { commandPrefix, matchBuiltinSignature } from '@cephwire/commands/internal'
 import * as argparse from '@cephwire/commands/argparse'
 import { Waiters } from '../abort.js'
-import { deferred } from '../deferred.js'
+import { lazyImport } from '../lazy-import.js'
 import { commandRequest, isCommandLine, prepareCommand } from './command.js'
 import { loadDaemons } from './tell.js'
 import type { CommandInput, ResolvedCommand } from '@cephwire/commands/argparse'
@@ -134,7 +134,7 @@ export class CommandRouter {
       // The request has no timeout, so that one caller that gives up does not fail the others.
       const request = commandRequest(monmaps.monmap.fsid, DESCRIBE, { timeout: 0 })
       const { output } = await requests.run({ ...request, background: true })
-      const { resolveCommand, parseDescriptions } = await deferred(argparse)
+      const { resolveCommand, parseDescriptions } = await lazyImport(argparse)
       const descriptions = parseDescriptions(output)
       this.#describe = given => resolveCommand(given, descriptions)
       this.#cachedFor = keeper.session

@@ -6,7 +6,7 @@ import { parseTellTarget } from './tell-target.js'
 import { isTransient, MonOutcomeUnknownError } from '../errors.js'
 import { exchange, openDedicatedConnection } from '../session/mon-connection.js'
 import { commandReplyOf, commandRequest, encodeTell, prepareCommand } from './command.js'
-import { deferred } from '../deferred.js'
+import { lazyImport } from '../lazy-import.js'
 import * as daemons from './daemon-commands.js'
 import type { BytesLike } from '@cephwire/codec'
 import type { Message } from '@cephwire/messenger'
@@ -16,7 +16,7 @@ import type { MonTarget } from '../session/targets.js'
 import type { CommandReply, MonCommand, PreparedCommand, TellOptions } from './command.js'
 
 /** Returns the module for manager, OSD and MDS commands. */
-export const loadDaemons = (): Promise<typeof daemons> => deferred(daemons)
+export const loadDaemons = (): Promise<typeof daemons> => lazyImport(daemons)
 
 /** Sends a command to one daemon. The bare target `mon` is the monitor of the current session. */
 export async function tell(

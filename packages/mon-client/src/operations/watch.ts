@@ -2,7 +2,7 @@ import { copyData, readOptions } from '@cephwire/internal'
 import { toJson } from '@cephwire/codec'
 import { jsonDecorator } from '@cephwire/codec/internal'
 import { checkString } from '../call-options.js'
-import { deferred } from '../deferred.js'
+import { lazyImport } from '../lazy-import.js'
 import { argumentOutOfRange } from '../errors.js'
 import { LatestBuffer, OsdMapBuffer } from '../subscriptions/buffers.js'
 import * as decoders from '../subscriptions/decoded-maps.js'
@@ -13,7 +13,7 @@ import { RawBuffer, rawFeedFor } from '../subscriptions/raw.js'
 import { DecodingIterator } from '../subscriptions/watcher.js'
 import type { OptionKinds, ProcessHold } from '@cephwire/internal'
 import type { FsMap, FsMapUser, MdsMap, MgrMap, ServiceMap } from '@cephwire/maps'
-import type { ReaderOptions } from '../reader.js'
+import type { BufferedIteratorOptions } from '../buffered-iterator.js'
 import type { mapBuffers, OsdMapUpdate } from '../subscriptions/decoded-maps.js'
 import type { KVUpdate } from '../subscriptions/kv.js'
 import type { LogLevel, WatchedLogEntry } from '../subscriptions/log.js'
@@ -138,7 +138,7 @@ export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): M
   const checked = <Options extends WatchOptions>(
     method: keyof MonWatch,
     options: Options | undefined
-  ): Partial<Options> & ReaderOptions => {
+  ): Partial<Options> & BufferedIteratorOptions => {
     const copy: Partial<Options> = readOptions(options, optionKinds[method], `mon.watch.${method}`) ?? {}
     if ((copy.start ?? 0) > MAX_VERSION) throw argumentOutOfRange('start', `start must be at most ${MAX_VERSION}`)
     return Object.assign(copy, {
@@ -155,7 +155,7 @@ export function createWatch(subscriptions: Subscriptions, hold?: ProcessHold): M
   ): WatchIterator<T> => {
     // The first update may fail to apply and need a second, so DecodingIterator ends a onetime watcher itself.
     const watcher = subscriptions.open(name, feed, bytes, { ...options, once: false })
-    return new DecodingIterator(watcher, async () => choose((await deferred(decoders)).mapBuffers))
+    return new DecodingIterator(watcher, async () => choose((await lazyImport(decoders)).mapBuffers))
   }
   const newest = <T>(
     name: string,

@@ -1,6 +1,6 @@
 import { onAbort } from '@cephwire/internal'
 import { publishState } from '../diagnostics.js'
-import { Backlog, Reader } from '../reader.js'
+import { Backlog, BufferedIterator } from '../buffered-iterator.js'
 import type { ProcessHold, Transitions } from '@cephwire/internal'
 import type { MonClientStatus } from '../diagnostics.js'
 
@@ -13,13 +13,13 @@ export const monClientTransitions: Transitions<MonClientState> = {
   closed: []
 }
 
-/** Maximum number of state changes queued per reader. A slow reader loses the oldest changes. */
+/** Maximum number of state changes queued per iterator. A slow consumer loses the oldest changes. */
 const MAX_QUEUED_CHANGES = 256
 
-/** Broadcasts the client's state changes to every reader, in order. */
+/** Broadcasts the client's state changes to every iterator, in order. */
 export class StatusStream {
   readonly #client: object
-  readonly #readers = new Set<(status: MonClientStatus) => void>()
+  readonly #listeners = new Set<(status: MonClientStatus) => void>()
   #last: MonClientStatus = { state: 'hunting' }
 
   /**
@@ -33,7 +33,7 @@ export class StatusStream {
   publish(status: MonClientStatus): void {
     this.#last = status
     publishState(this.#client, status)
-    for (const deliver of this.#readers) deliver(status)
+    for (const deliver of this.#listeners) deliver(status)
   }
 
   /**
@@ -41,22 +41,22 @@ export class StatusStream {
    *
    * @throws the signal's reason if it is aborted
    */
-  read(signal?: AbortSignal, hold?: ProcessHold): Reader<MonClientStatus> {
+  read(signal?: AbortSignal, hold?: ProcessHold): BufferedIterator<MonClientStatus> {
     const backlog = new Backlog<MonClientStatus>(MAX_QUEUED_CHANGES)
     const deliver = (status: MonClientStatus): void => {
       backlog.put({ ...status })
-      reader.serve()
-      if (status.state === 'closed') reader.end()
+      iterator.serve()
+      if (status.state === 'closed') iterator.end()
     }
-    const unsubscribe = onAbort(signal, () => reader.abort(signal!.reason))
+    const unsubscribe = onAbort(signal, () => iterator.abort(signal!.reason))
     const close = (): void => {
       unsubscribe()
-      this.#readers.delete(deliver)
+      this.#listeners.delete(deliver)
     }
-    const reader = new Reader({ take: () => backlog.take()?.value, close }, { hold })
-    this.#readers.add(deliver)
-    if (signal?.aborted === true) reader.abort(signal.reason)
+    const iterator = new BufferedIterator({ take: () => backlog.take()?.value, close }, { hold })
+    this.#listeners.add(deliver)
+    if (signal?.aborted === true) iterator.abort(signal.reason)
     else deliver(this.#last)
-    return reader
+    return iterator
   }
 }

@@ -1,7 +1,7 @@
 import { fieldsToJson, jsonDecorator } from '@cephwire/codec/internal'
 import { ClogType, decodeFront, MLog } from '@cephwire/messages'
 import { invalidArgument } from '../errors.js'
-import { Backlog } from '../reader.js'
+import { Backlog } from '../buffered-iterator.js'
 import type { LogEntry } from '@cephwire/messages'
 import type { Feed, Update, WatchBuffer } from './watcher.js'
 

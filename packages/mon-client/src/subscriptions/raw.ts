@@ -1,7 +1,7 @@
 import { fieldsToJson, jsonDecorator } from '@cephwire/codec/internal'
 import { copyBuffer } from '@cephwire/internal'
 import { invalidArgument } from '../errors.js'
-import { Backlog } from '../reader.js'
+import { Backlog } from '../buffered-iterator.js'
 import { kvFeed } from './kv.js'
 import { isLogName, logFeed } from './log.js'
 import * as maps from './maps.js'

@@ -10,7 +10,7 @@ import { DedicatedSubscription } from './dedicated.js'
 import { SubscriptionRenewal } from './renewal.js'
 import { SharedSubscription } from './shared.js'
 import { subscribeMessage, Watcher } from './watcher.js'
-import type { ReaderOptions } from '../reader.js'
+import type { BufferedIteratorOptions } from '../buffered-iterator.js'
 import type { MonSubscribeItem } from '@cephwire/messages'
 import type { Clock, Message } from '@cephwire/messenger'
 import type { SessionKeeper } from '../session/keeper.js'
@@ -97,7 +97,7 @@ export class Subscriptions {
     name: string,
     feed: Feed<U>,
     buffer: WatchBuffer<U, T>,
-    { start, onetime, once, hold, signal }: WatchOptions & ReaderOptions = {}
+    { start, onetime, once, hold, signal }: WatchOptions & BufferedIteratorOptions = {}
   ): Watcher<U, T> {
     const watcher: Watcher<U, T> = new Watcher({
       start,

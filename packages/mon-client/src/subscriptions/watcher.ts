@@ -2,7 +2,7 @@ import { encodeMessage, MMonSubscribe } from '@cephwire/messages'
 import { onAbort } from '@cephwire/internal'
 import { publishSubscribe } from '../diagnostics.js'
 import { MonClientClosedError } from '../errors.js'
-import { Reader } from '../reader.js'
+import { BufferedIterator } from '../buffered-iterator.js'
 import type { ProcessHold } from '@cephwire/internal'
 import type { MonSubscribeItem } from '@cephwire/messages'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
@@ -110,7 +110,7 @@ export interface WatcherInit<U, T> extends WatchOptions {
  * An async iterator over the updates of one subscription. Each watcher tracks the next version that it needs. It
  * receives updates from its creation until `return()`.
  */
-export class Watcher<U, T> extends Reader<T> implements WatchIterator<T> {
+export class Watcher<U, T> extends BufferedIterator<T> implements WatchIterator<T> {
   readonly name: string
   readonly onetime: boolean
   readonly #buffer: WatchBuffer<U, T>

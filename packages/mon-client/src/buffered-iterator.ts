@@ -37,16 +37,16 @@ export class Backlog<T> {
   }
 }
 
-/** The buffer from which a Reader pulls its values. */
+/** The buffer from which a BufferedIterator pulls its values. */
 export interface Source<T> {
   /** Removes and returns the next value; undefined if there is none. */
   take(): T | undefined
-  /** Called once when the Reader ends. */
+  /** Called once when the BufferedIterator ends. */
   close?(): void
 }
 
-/** Options of a {@link Reader}. */
-export interface ReaderOptions {
+/** Options of a {@link BufferedIterator}. */
+export interface BufferedIteratorOptions {
   /** Whether the iterator ends after its first value. Default: false. */
   readonly once?: boolean | undefined
   /** Keeps the process alive while `next()` is pending. Default: none. */
@@ -62,7 +62,7 @@ interface PendingRead<T> {
  * An async iterator over a Source. `next()` waits while the source is empty, so the producer must call `serve()` after
  * it adds a value.
  */
-export class Reader<T> implements AsyncIterator<T, undefined> {
+export class BufferedIterator<T> implements AsyncIterator<T, undefined> {
   readonly #source: Source<T>
   readonly #once: boolean
   readonly #hold: ProcessHold | undefined
@@ -71,7 +71,7 @@ export class Reader<T> implements AsyncIterator<T, undefined> {
   #error: Error | undefined
 
   /** Creates an iterator over the source. */
-  constructor(source: Source<T>, { once = false, hold }: ReaderOptions = {}) {
+  constructor(source: Source<T>, { once = false, hold }: BufferedIteratorOptions = {}) {
     this.#hold = hold
     this.#source = source
     this.#once = once
