@@ -1,6 +1,7 @@
 import { PassThrough } from 'node:stream'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/rados'
+import { Image, Rbd } from '@cephwire/rbd'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { until } from '@cephwire/testing/async'
 import { expect } from 'chai'
@@ -106,6 +107,39 @@ describe('cephwire rbd: arguments, errors and administration', () => {
     expect([code, stderr.includes('has been deleted')]).to.deep.equal([19, true])
     expect(await script('rm orphans/a', 'ls orphans')).to.equal('')
   })
+
+  it('`cephwire rbd ls -l` names an image that has lost its header, and fails', async () => {
+    await script('create orphans/lost -s 1')
+    const { id } = JSON.parse(await script('info orphans/lost --format json')) as { id: string }
+    const rados = await connect({ conf })
+    await (await rados.openPool('orphans')).remove(`rbd_header.${id}`).finally(() => rados.close())
+    const { code, stderr } = await rbd('ls -l orphans')
+    expect([code, stderr.split('\n')[0]]).to.deep.equal([2, 'rbd: error opening lost: (2) No such file or directory'])
+    await script('rm orphans/lost')
+  })
+
+  for (const [what, remove] of [
+    ['a snapshot of a clone', 'snap rm orphans/clone@s'],
+    ['an image', 'rm orphans/gone']
+  ] as const) {
+    it(`\`cephwire rbd ls -l\` succeeds if ${what} is removed while it runs`, async () => {
+      await script('create orphans/base -s 1', 'snap create orphans/base@s', 'create orphans/gone -s 1')
+      await script('clone orphans/base@s orphans/clone --rbd-default-clone-format 2', 'snap create orphans/clone@s')
+      const [method, original] =
+        what === 'an image' ? (['open', Rbd.prototype] as const) : (['listLockers', Image.prototype] as const)
+      const call = Reflect.get(original, method) as (...args: unknown[]) => Promise<unknown>
+      let removed: Promise<unknown> | undefined
+      Reflect.set(original, method, async function (this: unknown, ...args: unknown[]) {
+        removed ??= Promise.resolve().then(() => Reflect.set(original, method, call) && script(remove))
+        await removed
+        return call.apply(this, args)
+      })
+      const listing = await script('ls -l orphans')
+      expect(listing).to.include('\nclone ').and.not.to.include(remove.split('/')[1])
+      await script('snap purge orphans/clone', 'rm orphans/clone', 'snap purge orphans/base', 'rm orphans/base')
+      await rbd('rm orphans/gone')
+    })
+  }
 
   it('rbd create --thick-provision allocates the whole image', async () => {
     expect(await script('create thick -s 100K --object-size 64K --thick-provision', 'du thick --exact')).to.match(

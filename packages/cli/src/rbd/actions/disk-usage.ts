@@ -4,7 +4,7 @@ import { printStderr } from '../../io.js'
 import { formatBytes } from '../../terminal/units.js'
 import { ToolError } from '../../tool/error.js'
 import { printResult, withSummaryLine, notFoundError, openHead, openPool, withRbdErrorPrefix } from '../context.js'
-import { forEachImage } from './list.js'
+import { all, forEachImage } from './list.js'
 import { invalidArgumentError } from '../target.js'
 import { textTable } from '../../terminal/text-table.js'
 import type { Pool } from '@cephwire/rados'
@@ -44,15 +44,13 @@ export async function diskUsage(context: RbdContext): Promise<void> {
 /** Opens the image that the command line names, or else all images of the pool. */
 async function openSelected(context: RbdContext, pool: Pool): Promise<Visited<Image>> {
   const { rbd, target, op } = context
-  const images: ListedImage[] = []
-  for await (const image of rbd.list(pool, op)) {
-    if (target.image === undefined || image.name === target.image) images.push(image)
-  }
+  const list = (): Promise<readonly ListedImage[]> => all(rbd.list(pool, op))
   if (target.image === undefined) {
     // An empty read fails for an image that cannot be read, which is then reported and left out.
-    return forEachImage(context, pool, images, image => image.read({ ...op, length: 0 }).then(() => image))
+    return forEachImage(context, pool, list, image => image.read({ ...op, length: 0 }).then(() => image))
   }
-  if (images.length === 0) throw notFoundError(`specified image ${target.image} is not found.`)
+  const isListed = (await list()).some(({ name }) => name === target.image)
+  if (!isListed) throw notFoundError(`specified image ${target.image} is not found.`)
   return { results: [await openHead(context)] }
 }
 

@@ -1,5 +1,4 @@
 import { forEachConcurrent } from '@cephwire/internal'
-import { ignoreErrno } from '@cephwire/rados/internal'
 import { printStderr } from '../../io.js'
 import { textTable } from '../../terminal/text-table.js'
 import { formatBytes } from '../../terminal/units.js'
@@ -13,7 +12,7 @@ import type { RbdContext } from '../context.js'
 /** Number of images that are inspected at a time. Each takes a few small reads. */
 const IMAGE_CONCURRENCY = 64
 
-async function all<T>(items: AsyncIterable<T>): Promise<readonly T[]> {
+export async function all<T>(items: AsyncIterable<T>): Promise<readonly T[]> {
   const found: T[] = []
   for await (const item of items) found.push(item)
   return found
@@ -26,9 +25,8 @@ export const list = (context: RbdContext): Promise<void> =>
 async function listImages(context: RbdContext): Promise<void> {
   const { rbd, flags, op } = context
   const pool = await openPool(context)
-  const images = await all(rbd.list(pool, op))
-  if (flags.long === true) return listLong(context, pool, images)
-  const names = images.map(({ name }) => name)
+  if (flags.long === true) return listLong(context, pool)
+  const names = (await all(rbd.list(pool, op))).map(({ name }) => name)
   await printResult(
     context,
     () => names,
@@ -46,8 +44,10 @@ interface Row {
   readonly lock?: 'exclusive' | 'shared' | undefined
 }
 
-async function listLong(context: RbdContext, pool: Pool, images: readonly ListedImage[]): Promise<void> {
-  const { results, failure } = await forEachImage(context, pool, images, image => rowsOf(image, context.op))
+async function listLong(context: RbdContext, pool: Pool): Promise<void> {
+  const { rbd, op } = context
+  const listAll = (): Promise<readonly ListedImage[]> => all(rbd.list(pool, op))
+  const { results, failure } = await forEachImage(context, pool, listAll, image => rowsOf(image, op))
   const rows = results.flat()
   const json = rows.map(({ name, snap, id, size, parent, lock }) => ({
     image: name,
@@ -84,7 +84,8 @@ async function rowsOf(image: Image, op: RbdContext['op']): Promise<readonly Row[
   const snapshots = image.snapshots.map(async (snap): Promise<Row> => {
     return { name, snap, id, size: snap.size, parent: await parentOf(image.at(snap.id), op) }
   })
-  return [{ name, id, size: image.size, parent: await parentOf(image, op), lock }, ...(await Promise.all(snapshots))]
+  const head = parentOf(image, op).then((parent): Row => ({ name, id, size: image.size, parent, lock }))
+  return Promise.all([head, ...snapshots])
 }
 
 /** Parent snapshot of a clone, with the field names of `rbd --format json`. */
@@ -118,73 +119,64 @@ export interface Visited<T> {
 }
 
 /**
- * Opens images concurrently, calls `visit` on each, and returns the results in order. An image that was removed in the
+ * Lists images, opens them concurrently, calls `visit` on each, and returns the results in order. An image that was removed in the
  * meantime is skipped. An image that cannot be opened is reported on stderr, and the others are still visited.
  */
-export async function forEachImage<T>(
-  context: RbdContext,
+export async function forEachImage<Listed extends ListedImage, T>(
+  { rbd, io, op }: RbdContext,
   pool: Pool,
-  images: readonly ListedImage[],
-  visit: (image: Image) => Promise<T>
+  list: () => Promise<readonly Listed[]>,
+  visit: (image: Image, listed: Listed) => Promise<T>
 ): Promise<Visited<T>> {
-  const visited: (T | undefined)[] = images.map(() => undefined)
+  const images = await list()
+  const visited = new Map<Listed, T>()
+  const missing: Listed[] = []
   const errors: ToolError[] = []
-  const visitListed = async ([i, listed]: [number, ListedImage]): Promise<void> => {
+  const attempt = async (listed: Listed, { isLast }: { readonly isLast: boolean }): Promise<void> => {
+    const { id, name } = listed
     try {
-      const visiting = visitUnlessRemoved(context, pool, listed, visit)
-      visited[i] = await withRbdErrorPrefix(`rbd: error opening ${listed.name}`, visiting)
+      const visiting = rbd.open(id === '' ? { pool, name } : { pool, id }, op).then(image => visit(image, listed))
+      visited.set(listed, await withRbdErrorPrefix(`rbd: error opening ${name}`, visiting))
     } catch (error) {
       if (!(error instanceof ToolError)) throw error
+      if (!isLast && isMissing(error.cause)) return void missing.push(listed)
       errors.push(error)
-      await printStderr(context.io, error.message)
+      await printStderr(io, error.message)
     }
   }
-  await forEachConcurrent(images.entries(), visitListed, IMAGE_CONCURRENCY)
-  const results = visited.filter(result => result !== undefined)
+  await forEachConcurrent(images, listed => attempt(listed, { isLast: false }), IMAGE_CONCURRENCY)
+  // An image or a snapshot was removed meanwhile, or an image has lost its header or its parent. Only the last two are still
+  // listed and fail again.
+  if (missing.length > 0) {
+    const remaining = new Set((await list()).map(({ id, name }) => id || name))
+    const retried = missing.filter(({ id, name }) => remaining.has(id || name))
+    await forEachConcurrent(retried, listed => attempt(listed, { isLast: true }), IMAGE_CONCURRENCY)
+  }
+  const results = images.map(listed => visited.get(listed)).filter(result => result !== undefined)
   const [cause] = errors
   if (cause === undefined) return { results }
   const message = `cephwire: the output lacks ${errors.length} of ${images.length} images`
   return { results, failure: new ToolError(message, { cause, exitCode: cause.exitCode }) }
 }
 
-async function visitUnlessRemoved<T>(
-  { rbd, op }: RbdContext,
-  pool: Pool,
-  { id, name }: ListedImage,
-  visit: (image: Image) => Promise<T>
-): Promise<T | undefined> {
-  const attempt = async (): Promise<T | undefined> => {
-    const image = await ignoreErrno('ENOENT', rbd.open(id === '' ? { pool, name } : { pool, id }, op))
-    return image && visit(image)
-  }
-  try {
-    return await attempt()
-  } catch (error) {
-    if (!isMissing(error)) throw error
-    // The image or a snapshot was removed during the visit, or a clone has lost its parent. Only the last fails again.
-    return attempt()
-  }
-}
-
 /** Runs `rbd trash ls [POOL[/NAMESPACE]]`, which lists the images in the trash. */
 export async function listTrash(context: RbdContext): Promise<void> {
   const { rbd, flags, op } = context
   const pool = await openPool(context)
-  const listed = all(rbd.trash.list(pool, op))
-  const trashed = await withRbdErrorPrefix('rbd: trash list', listed)
-  const images = trashed.filter(
-    ({ source }) => (flags.all === true && source !== 'removing') || source.startsWith('user')
-  )
+  const listSelected = async (): Promise<readonly TrashedImage[]> => {
+    const trashed = await withRbdErrorPrefix('rbd: trash list', all(rbd.trash.list(pool, op)))
+    return trashed.filter(({ source }) => (flags.all === true && source !== 'removing') || source.startsWith('user'))
+  }
   if (flags.long !== true) {
+    const images = await listSelected()
     return printResult(
       context,
       () => images.map(({ id, name }) => ({ id, name })),
       () => images.map(({ id, name }) => `${id} ${name}\n`).join('')
     )
   }
-  const byId = new Map(images.map(image => [image.id, image]))
-  const { results: rows, failure } = await forEachImage(context, pool, images, async image => {
-    const { id, name, source, deletionTime: deleted, defermentEndTime: until } = byId.get(image.id)!
+  const { results: rows, failure } = await forEachImage(context, pool, listSelected, async (image, trashed) => {
+    const { id, name, source, deletionTime: deleted, defermentEndTime: until } = trashed
     const status = `${until > new Date() ? 'protected until' : 'expired at'} ${formatTime(until)}`
     const texts = { id, name, source: sourceText(source), deleted_at: formatTime(deleted), status }
     return { ...texts, parent: await parentOf(image, context.op) }
