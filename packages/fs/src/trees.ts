@@ -3,13 +3,13 @@
 */
 import { posix } from 'node:path'
 import { forEachConcurrent } from '@cephwire/internal'
-import { SpaceLock, temporaryName } from '@cephwire/internal/tasks'
+import { Semaphore, SpaceLock, temporaryName } from '@cephwire/internal/tasks'
 import { Cap, MdsOp } from '@cephwire/messages/internal/mds'
 import { checkWritable, setAttributes } from './client/attributes.js'
 import { checkListable, mkdir, mkdirRecursive, removeEntry, rename, symlink, unlink } from './client/entries.js'
 import { constants, isDirectory, isFile, isSymlink, PERMISSION_BITS, S_ISGID, S_ISUID } from './core/constants.js'
 import { CephFsError, hasCode, ignoreCodes, withNodeCode } from './core/errors.js'
-import { CHUNKS_IN_FLIGHT, dataOf } from './file/file-io.js'
+import { CHUNK_BYTES, CHUNKS_IN_FLIGHT, dataOf } from './file/file-io.js'
 import { openFile } from './file/open.js'
 import { Listing } from './mds/listing.js'
 import { childOf, hasLeft, isEntryName, joinPath, STAT_MASK, targetOf } from './mds/resolver.js'
@@ -25,6 +25,8 @@ const { O_RDONLY, O_WRONLY, O_CREAT, O_EXCL, COPYFILE_EXCL, COPYFILE_FICLONE_FOR
 
 /** Number of entries that `rm()` and `cp()` work on at a time. They share journal flushes. */
 const ENTRIES_IN_FLIGHT = 32
+/** Number of files larger than a chunk that `cp()` copies at a time. Each has several chunks in memory. */
+const LARGE_FILES_IN_FLIGHT = 4
 
 const isSameInode = (a: InodeStat, b: InodeStat): boolean => a.ino === b.ino && a.snapid === b.snapid
 
@@ -116,6 +118,14 @@ async function removeOnce(client: Client, call: Call, path: string, options: RmO
   await remove(dir, { name, inode: target.inode }, path)
 }
 
+interface CopyTarget {
+  readonly path: string
+  readonly flags: number
+  readonly mode: number
+  /** Whether the file has existed before the copy. It is then neither removed nor reported as incomplete. */
+  readonly exists: boolean
+}
+
 const CREATING = { reason: 'slow', hint: 'the MDS has not created the file' } as const
 
 /**
@@ -125,9 +135,13 @@ const CREATING = { reason: 'slow', hint: 'the MDS has not created the file' } as
 async function withTarget(
   client: Client,
   call: Call,
-  { path, flags, mode }: { readonly path: string; readonly flags: number; readonly mode: number },
+  { path, flags, mode, exists }: CopyTarget,
   write: (target: FileIo) => Promise<void>
 ): Promise<void> {
+  if (exists) {
+    const target = await openFile(client, call, path, flags, mode)
+    return target.use(call, () => write(target))
+  }
   // The open outlasts an abort, because only its reply says whether this call has created the file.
   const stop = new AbortController()
   const opening = openFile(client, call.withSignal(stop.signal), path, flags, mode)
@@ -155,22 +169,26 @@ function ignoreRefusal(error: unknown): undefined {
   return undefined
 }
 
-/** Copies the data and the mode of a file. Holes stay holes. */
+/** Copies the mode of a file, and its data up to the size that it has when it is opened. Holes stay holes. */
 export async function copyFile(client: Client, call: Call, from: string, to: string, flags: number): Promise<void> {
   if ((flags & COPYFILE_FICLONE_FORCE) !== 0) throw call.error('ENOTSUP', 'CephFS cannot clone a file')
   const source = await openFile(client, call, from, O_RDONLY)
   await source.use(call, async () => {
     if (isDirectory(source.inode)) throw call.error('EISDIR')
-    const stats = await source.stat(call)
+    const [stats, existing] = await Promise.all([
+      source.stat(call),
+      client.resolver.resolve(call, to).catch(ignoreRefusal)
+    ])
     const mode = stats.mode & PERMISSION_BITS
     const exclusive = (flags & COPYFILE_EXCL) === 0 ? 0 : O_EXCL
-    await withTarget(client, call, { path: to, flags: O_WRONLY | O_CREAT | exclusive, mode }, async target => {
+    const copy = { path: to, flags: O_WRONLY | O_CREAT | exclusive, mode, exists: existing !== undefined }
+    await withTarget(client, call, copy, async target => {
       if (isSameInode(source.inode, target.inode)) return
       if (!target.isCreated) await target.truncate(call, 0, Number(stats.size))
       let size = 0
       let end = 0
       const extents = async function* (): AsyncGenerator<{ offset: number; data: Buffer }> {
-        for await (const chunk of source.chunks(work => work(call), 0, Infinity)) {
+        for await (const chunk of source.chunks(work => work(call), 0, Number(stats.size))) {
           size = chunk.offset + chunk.length
           for (const extent of dataOf(chunk)) {
             end = extent.offset + extent.data.length
@@ -207,6 +225,7 @@ export class Copy {
   readonly #options: CopyOptions
   readonly #walk = new Walk()
   readonly #space = new SpaceLock()
+  readonly #largeFiles = new Semaphore(LARGE_FILES_IN_FLIGHT)
 
   constructor(client: Client, call: Call, options: CopyOptions) {
     this.#client = client
@@ -293,7 +312,8 @@ export class Copy {
       return
     }
     if (isSymlink(inode)) return this.#copyLink(call, inode, from, to, existing)
-    if (isFile(inode)) return this.#copyFile(call, from, to, existing)
+    const copy = (): Promise<void> => this.#copyFile(call, from, to, existing)
+    if (isFile(inode)) return inode.size > CHUNK_BYTES ? this.#largeFiles.run(copy) : copy()
     throw withNodeCode('ERR_FS_CP_UNKNOWN', call.error('EINVAL', 'FIFOs, sockets and devices cannot be copied'))
   }
 

@@ -3,5 +3,6 @@
 export { ControllerPool } from './controller-pool.js'
 export { Fifo } from './fifo.js'
 export { Multiset } from './multiset.js'
+export { Semaphore } from './semaphore.js'
 export { SpaceLock, temporaryName } from './space-lock.js'
 export { RwLock } from './rw-lock.js'

@@ -1,11 +1,11 @@
 import { Readable } from 'node:stream'
 import { Errno } from '@cephwire/codec'
-import { MdsOp } from '@cephwire/messages/internal/mds'
+import { Cap, MdsOp } from '@cephwire/messages/internal/mds'
 import { RadosError } from '@cephwire/rados'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { importTar } from '../../src/tar/import.js'
-import { file, mapOf, useScenes } from '../support/scripted.js'
+import { capOf, file, FILE_INO, mapOf, MiB, pageOf, track, useScenes } from '../support/scripted.js'
 import { archiveOf } from '../support/tar.js'
 import type { CephFs } from '../../src/cephfs.js'
 
@@ -19,6 +19,46 @@ describe('Client', () => {
     expect(await rejection(handle.write('x'))).to.include({ code: 'ESTALE' })
     expect(await rejection(fs.stat('/file'))).to.include({ code: 'ESTALE' })
     expect(osds.ops).to.deep.equal([])
+  })
+
+  it('a copyFile() that is aborted while it opens an existing destination rejects with the reason of the signal', async () => {
+    const { fs, mds } = await createScene()
+    const stop = new AbortController()
+    mds.override = ({ path }) => (path.path.endsWith('old') ? { inode: file({ ino: 0x300n }) } : undefined)
+    const reply = mds.reply.bind(mds)
+    mds.reply = (init, request) => (request?.op === MdsOp.Create ? stop.abort() : reply(init, request))
+    expect(await rejection(fs.copyFile('/file', '/dir/old', 0, { signal: stop.signal }))).to.equal(stop.signal.reason)
+  })
+
+  it('copyFile() of a file that keeps growing copies the size that the file had when it was opened', async () => {
+    const scene = await createScene()
+    const { fs, mds, osds } = scene
+    let size = 0n
+    // Another client writes the file, so each size has to be requested.
+    const cap = capOf({ caps: Cap.FileRd })
+    mds.override = ({ op, path }) => {
+      if (op === MdsOp.Create) return { inode: file({ ino: 0x300n, size: 0n }), extra: new Uint8Array(8) }
+      if (path.path.endsWith('file')) return { inode: file({ size, cap }) }
+      return path.ino === FILE_INO ? { inode: file({ size: size < 40n ? (size += 4n) : size, cap }) } : undefined
+    }
+    track(fs.copyFile('/file', '/dir/missing'))
+    await scene.settle()
+    expect(osds.ops.filter(({ data }) => data !== undefined).map(({ data }) => String(data))).to.deep.equal(['data'])
+  })
+
+  it('cp() copies four large files at a time', async () => {
+    const scene = await createScene()
+    const { fs, mds } = scene
+    const size = BigInt(32 * MiB)
+    mds.override = ({ op, path }) => {
+      if (op === MdsOp.Readdir) return { extra: pageOf([...'abcdef'], { size }) }
+      return /^copy/.test(path.path) && op !== MdsOp.Mkdir ? { result: -Errno.ENOENT } : undefined
+    }
+    const reply = mds.reply.bind(mds)
+    mds.reply = (init, request) => (request?.op === MdsOp.Open ? undefined : reply(init, request))
+    track(fs.cp('/dir', '/copy', { recursive: true }))
+    await scene.settle()
+    expect(mds.requests.filter(({ op }) => op === MdsOp.Open)).to.have.length(4)
   })
 
   const copies: Record<string, (fs: CephFs) => Promise<void>> = {

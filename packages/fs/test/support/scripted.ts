@@ -80,9 +80,12 @@ export const realm = (changes: Partial<SnapRealmInfo> = {}): SnapRealmInfo => ({
 })
 
 /** Encodes a page of a listing. */
-export function pageOf(names: readonly string[], { frag = 0, isEnd = true, alternateName = '' } = {}): Uint8Array {
+export function pageOf(
+  names: readonly string[],
+  { frag = 0, isEnd = true, alternateName = '', size = 4n } = {}
+): Uint8Array {
   const lease = { mask: 0, durationMs: 0, seq: 0, alternateName: Buffer.from(alternateName) }
-  const entries = names.map((name, i) => ({ name, lease, inode: file({ ino: 0x200n + BigInt(i) }) }))
+  const entries = names.map((name, i) => ({ name, lease, inode: file({ ino: 0x200n + BigInt(i), size }) }))
   const flags = isEnd ? wire.ReaddirFlag.FragEnd : 0
   return encode(wire.readdirReplyCodec, { dirStat: { frag, auth: 0, dist: [] }, flags, entries })
 }

@@ -2,6 +2,7 @@
   Concurrency and error handling of the operations on a tree
 */
 import { Errno, errnoName } from '@cephwire/codec'
+import { Semaphore } from '@cephwire/internal/tasks'
 import { errnoOf, ToolError } from '../../tool/error.js'
 import { isAllowed, MODE_BITS, S_IRWXU } from './attributes.js'
 import { childPath, joinPath, typeOf } from './file-system.js'
@@ -13,34 +14,6 @@ export const FILE_CONCURRENCY = 128
 const DIRECTORY_CONCURRENCY = 16
 /** Errors that the remaining files would get too. */
 const FATAL_CODES: readonly string[] = ['ENOSPC', 'EDQUOT', 'EROFS']
-
-/** A counting semaphore whose waiters are served in order. */
-export class Semaphore {
-  readonly count: number
-  #free: number
-  readonly #waiters: (() => void)[] = []
-
-  constructor(count: number) {
-    this.#free = count
-    this.count = count
-  }
-
-  tryAcquire(): boolean {
-    if (this.#free === 0) return false
-    this.#free--
-    return true
-  }
-
-  async acquire(): Promise<void> {
-    if (!this.tryAcquire()) await new Promise<void>(resolve => this.#waiters.push(resolve))
-  }
-
-  release(): void {
-    const next = this.#waiters.shift()
-    if (next === undefined) this.#free++
-    else next()
-  }
-}
 
 /** Returns whether an error concerns only one file, unlike a timeout, an eviction or a full disk. */
 export function concernsOneFile(error: unknown): boolean {
