@@ -10,8 +10,9 @@ import type { Io } from './io.js'
  * Reads a whole file, or stdin for `-`. As with `ceph`, an empty path yields no bytes.
  * @throws FileError if the file cannot be read, or the signal's reason if the read is aborted
  */
-export async function readInput(path: string, io: Pick<Io, 'stdin' | 'signal'>): Promise<Uint8Array> {
+export async function readInput(path: string, io: Pick<Io, 'stdin' | 'signal' | 'willRead'>): Promise<Uint8Array> {
   if (path === '') return new Uint8Array(0)
+  io.willRead?.(path)
   try {
     return path === '-' ? await readAll(io.stdin) : await fs.readFile(path, { signal: io.signal })
   } catch (cause) {

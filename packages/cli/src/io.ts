@@ -29,6 +29,8 @@ export interface Io {
   abortOnHangUp?(): void
   /** Makes SIGINT do nothing, for a command whose parent process handles ^C and still needs it afterwards. */
   ignoreInterrupts?(): void
+  /** Declares a file as the command's input. If it is a pipe, SIGHUP is no longer ignored, as when `stdin` is one. */
+  willRead?(path: string): void
   /** Signal that is aborted on SIGINT (^C) or SIGTERM. */
   readonly signal: AbortSignal
 }
@@ -51,6 +53,7 @@ export function withSignal(io: Io, signal: AbortSignal): Io {
     env: io.env,
     abortOnHangUp: () => io.abortOnHangUp?.(),
     ignoreInterrupts: () => io.ignoreInterrupts?.(),
+    willRead: path => io.willRead?.(path),
     signal: AbortSignal.any([io.signal, signal])
   }
 }
@@ -83,6 +86,7 @@ export function withRedactedStderr(io: Io): Io {
     env: io.env,
     abortOnHangUp: () => io.abortOnHangUp?.(),
     ignoreInterrupts: () => io.ignoreInterrupts?.(),
+    willRead: path => io.willRead?.(path),
     signal: io.signal
   }
 }

@@ -1,8 +1,9 @@
-import { createReadStream, fstatSync, readFileSync, writeFileSync } from 'node:fs'
+import { createReadStream, fstatSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { Writable } from 'node:stream'
 import { isatty } from 'node:tty'
 import { decodeByteString } from '@cephwire/codec/internal'
 import { run } from './run.js'
+import type { Stats } from 'node:fs'
 import type { Readable } from 'node:stream'
 import type { Io } from './io.js'
 
@@ -15,6 +16,7 @@ const DUPLICATE_SIGNAL_MS = 250
 const stop = new AbortController()
 let stoppedAt = 0
 let ignoresInterrupts = false
+let hasHungUp = false
 let stdin: Readable | undefined
 
 /** Handles SIGINT and SIGTERM. The first signal aborts the command gracefully, and the second exits the process. */
@@ -35,7 +37,17 @@ process.on('SIGBREAK', () => onSignal(128 + 21))
 // nohup makes a program ignore SIGHUP, but Node undoes that at start-up. nohup also redirects each standard stream that is a
 // terminal, so a process without one ignores the signal again.
 const hasTerminal = [0, 1, 2].some(fd => isatty(fd))
-if (!hasTerminal) process.on('SIGHUP', () => undefined)
+if (!hasTerminal) process.on('SIGHUP', () => (hasHungUp = true))
+
+/**
+ * Stops ignoring SIGHUP if the input is a pipe. The signal may have killed the writer of the pipe, even before the command has
+ * opened it, and the end of the pipe would then pass for the end of the data.
+ */
+function heedHangUpIfPipe(input: Stats): void {
+  if (hasTerminal || !(input.isFIFO() || input.isSocket())) return
+  process.on('SIGHUP', () => onSignal(128 + 1))
+  if (hasHungUp && !stop.signal.aborted) onSignal(128 + 1)
+}
 
 // Write errors reach the command through the callback of write(). Without a listener they would also crash the process.
 const withoutErrors = (stream: Writable): Writable => stream.on('error', () => undefined)
@@ -83,9 +95,21 @@ class ProcessIo implements Io {
     ignoresInterrupts = true
   }
 
+  willRead(path: string): void {
+    try {
+      heedHangUpIfPipe(statSync(path))
+    } catch {
+      // The command reports the error when it opens the file.
+    }
+  }
+
   get stdin(): Readable {
-    // The reader receives the error too. Without this listener, a terminal hangup would crash the process.
-    return (stdin ??= openStdin().on('error', () => undefined))
+    if (stdin === undefined) {
+      // The reader receives the error too. Without this listener, a terminal hangup would crash the process.
+      stdin = openStdin().on('error', () => undefined)
+      heedHangUpIfPipe(fstatSync(0))
+    }
+    return stdin
   }
 
   get stdout(): Writable {

@@ -1,6 +1,8 @@
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { open } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
+import { createTestMonitor } from '@cephwire/test-monitor'
 import { describeWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { banner, connection } from './support/conversation.js'
@@ -14,18 +16,45 @@ const addr = Buffer.from('0101011c000000020000000000000010000000' + '02000ce47f0
 describeWith('a signal', ['POSIX'], () => {
   const file = temporaryDirectory()
 
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    it(`${signal} interrupts a command that is waiting for stdin, with exit code 4, and SIGHUP without a terminal does not`, async () => {
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    it(`${signal} interrupts a command that is waiting for stdin, with exit code 4`, async () => {
       const args = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
       const child = spawn(process.execPath, [...args, 'decode', 'entity_addr_t', file('addr', addr), '-'])
       let stderr = ''
       child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()))
       // Once the first file has been printed, the command is waiting for stdin.
       await once(child.stdout, 'data')
-      child.kill('SIGHUP')
       child.kill(signal)
       expect(await once(child, 'close')).to.deep.equal([4, null])
       expect(stderr).to.equal('Interrupted\n')
+    })
+  }
+
+  for (const [input, exitCode] of [
+    ['a file', 0],
+    ['a named pipe', 4],
+    ['stdin', 4]
+  ] as const) {
+    it(`after a SIGHUP without a terminal, a command that goes on to read ${input} exits with ${exitCode}`, async () => {
+      const [conf, fifo] = [file(`conf of ${input}`), file(`fifo of ${input}`)]
+      execFileSync('mkfifo', [conf, fifo])
+      const cluster = await createTestMonitor({ osds: 1 })
+      cluster.state.osdmap.addPool('data')
+      const path = { 'a file': file('data', 'data'), 'a named pipe': fifo, stdin: '-' }[input]
+      const args = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
+      const put = ['rados', '-c', conf, '--key', cluster.adminKey, '-p', 'data', 'put', 'a', path]
+      const child = spawn(process.execPath, [...args, ...put])
+      const closed = once(child, 'close')
+      const producer = await open(fifo, 'r+')
+      // The command reads its configuration before its input.
+      const configuration = await open(conf, 'w')
+      child.kill('SIGHUP')
+      child.stdin.end('cut')
+      await configuration.writeFile(`[global]\nmon_host = ${cluster.monHost}\n`).finally(() => configuration.close())
+      expect(await closed.finally(() => Promise.all([producer.close(), cluster.destroy()]))).to.deep.equal([
+        exitCode,
+        null
+      ])
     })
   }
 

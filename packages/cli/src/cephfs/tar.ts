@@ -76,6 +76,7 @@ export async function importArchive(context: CephfsContext): Promise<void> {
   const { fs, flags, io } = context
   const [file = '', path = ''] = context.args
   if (file === '-' && io.stdin.isTTY === true) throw new UsageError('an archive is not read from a terminal')
+  io.willRead?.(file)
   await refuseSnapshotPath(context, path)
   let size = 0
   async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {

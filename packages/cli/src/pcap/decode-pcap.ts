@@ -17,6 +17,7 @@ const printers = { plain: plainLine, json: jsonLine } as const
  */
 export async function decodePcap(file: string, format: keyof typeof printers, io: Io): Promise<number> {
   const print = printers[format]
+  io.willRead?.(file)
   const input = new RecordReader(file === '-' ? io.stdin : createReadStream(file, { signal: io.signal }), 'a packet')
   const connections = new Connections()
   let startedAt: number | undefined

@@ -14,7 +14,8 @@ export async function valueOf(arg: string | undefined, io: Io): Promise<Uint8Arr
  * Reads the whole file named by a flag such as `--input-file`.
  * @throws ToolError
  */
-export async function contentOf(path: string): Promise<Uint8Array> {
+export async function contentOf(path: string, io: Io): Promise<Uint8Array> {
+  io.willRead?.(path)
   try {
     return await readAll(createReadStream(path))
   } catch (cause) {

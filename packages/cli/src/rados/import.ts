@@ -32,6 +32,7 @@ const NO_SHARD = 0xff
 export async function importPool(context: PoolContext): Promise<void> {
   const { args, io } = context
   const [path = ''] = args
+  io.willRead?.(path)
   const file = path === '-' ? undefined : await withErrorPrefix(`Error opening '${path}'`, open(path))
   const input = file?.createReadStream({ highWaterMark: FLUSH_BYTES / 4, signal: io.signal }) ?? io.stdin
   const bytes = new RecordReader(input, 'a section')

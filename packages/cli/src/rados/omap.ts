@@ -42,7 +42,7 @@ export async function getValue({ pool, args: [oid = '', key = '', path], io, op 
 
 /** Runs `rados setomapval OBJECT KEY [VALUE]`. Without VALUE, the value is read from `--input-file` or stdin. */
 export async function setValue({ pool, args: [oid = '', key = '', given], flags, io, op }: PoolContext): Promise<void> {
-  const value = await (flags.inputFile === undefined ? valueOf(given, io) : contentOf(flags.inputFile))
+  const value = await (flags.inputFile === undefined ? valueOf(given, io) : contentOf(flags.inputFile, io))
   await withErrorPrefix(`error setting omap value ${pool.name}/${oid}/${key}`, pool.setOmap(oid, [[key, value]], op))
 }
 
@@ -63,8 +63,8 @@ export async function getHeader({ pool, args: [oid = '', path], io, op }: PoolCo
 }
 
 /** Runs `rados setomapheader OBJECT VALUE`, which replaces the omap header. */
-export async function setHeader({ pool, args: [oid = '', given = ''], flags, op }: PoolContext): Promise<void> {
-  const value = flags.inputFile === undefined ? given : await contentOf(flags.inputFile)
+export async function setHeader({ pool, args: [oid = '', given = ''], flags, io, op }: PoolContext): Promise<void> {
+  const value = flags.inputFile === undefined ? given : await contentOf(flags.inputFile, io)
   await withErrorPrefix(`error setting omap value ${pool.name}/${oid}`, pool.setOmapHeader(oid, value, op))
 }
 

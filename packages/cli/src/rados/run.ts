@@ -32,7 +32,7 @@ export async function runRados({ flags: given, line }: RadosLine, io: Io): Promi
   const flags = withoutIgnoredFlags(name, command, given)
   checkFlags(name, command, flags)
   checkUtf8([...operands, ...Object.values(flags).map(String)])
-  const args = await withArgsFromFiles(operands, command.args, flags)
+  const args = await withArgsFromFiles(operands, command.args, flags, io)
   checkArguments(name, command, args, flags)
 
   // These commands need the client after ^C: `bench` removes its objects, and `lock`, `watch` and `--striper` release a
@@ -134,7 +134,8 @@ function checkUtf8(args: readonly string[]): void {
 async function withArgsFromFiles(
   given: readonly string[],
   usage: string,
-  flags: RadosFlags
+  flags: RadosFlags,
+  io: Io
 ): Promise<readonly string[]> {
   const args = [...given]
   for (const [at, placeholder] of usage.split(' ').entries()) {
@@ -143,7 +144,7 @@ async function withArgsFromFiles(
       : placeholder === 'KEY'
         ? flags.omapKeyFile
         : undefined
-    if (path !== undefined) args.splice(at, 0, decodeByteString(await contentOf(path)))
+    if (path !== undefined) args.splice(at, 0, decodeByteString(await contentOf(path, io)))
   }
   return args
 }

@@ -125,6 +125,7 @@ async function uploadBlocks(
   const { pool, io } = context
   const [oid = '', path = ''] = context.args
   const size = blockSize(context)
+  io.willRead?.(path)
   const input = path === '-' ? io.stdin : createReadStream(path, { highWaterMark: size, signal: io.signal })
   const blocks = blocksOf(input, size)
   let position = 0

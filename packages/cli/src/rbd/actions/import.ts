@@ -46,6 +46,7 @@ export async function importDiff(context: RbdContext): Promise<void> {
 export async function mergeDiffs(context: Parameters<LocalCommand['runLocally']>[0]): Promise<void> {
   const { io, op, path, values } = context
   const [first = '', second = ''] = values
+  for (const input of [first, second]) io.willRead?.(input)
   const { show, until } = progressOf(context, 'Merging image diff')
   const destination = path === '-' ? (chunk: Uint8Array): Promise<void> => printData(io, chunk) : path
   const merging = mergeDiff(first === '-' ? io.stdin : first, second, destination, {
@@ -95,6 +96,7 @@ export async function deepCopyImage(context: RbdContext): Promise<void> {
  */
 async function sourceOf({ io }: RbdContext, path: string, prefix: string): Promise<{ source: Source; size: number }> {
   if (path === '-') return { source: io.stdin, size: 0 }
+  io.willRead?.(path)
   const stats = await withErrorPrefix(`rbd: error opening ${path}\n${prefix}`, stat(path))
   if (!stats.isDirectory()) return { source: path, size: stats.size }
   const exitCode = Errno.EISDIR

@@ -416,7 +416,6 @@ fs.shutdown()`)
         await cephfs('mkdir -p /interrupted')
         await write('/interrupted/a', 'old')
         const node = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
-        // A process without a terminal ignores SIGHUP.
         const terminal = fs.openSync('/dev/ptmx', fs.constants.O_RDWR | fs.constants.O_NOCTTY)
         const args = [...node, ...connection, 'cephfs', 'put', '-', '/interrupted/a']
         const child = spawn(process.execPath, args, { stdio: ['pipe', terminal, 'pipe'] })
