@@ -31,7 +31,7 @@ export class Call {
     this.idleTimeout = idleTimeout
   }
 
-  /** Sets `mayHaveExecuted` on the error if any write of this call, not only the failed op, may have been executed. */
+  /** Returns the error, with `mayHaveExecuted` if any write of this call, not only the failed op, may have been executed. */
   annotate(error: unknown): unknown {
     return this.mayHaveWritten || this.pendingWrites > 0 ? withMayHaveExecuted(error) : error
   }

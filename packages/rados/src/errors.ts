@@ -243,9 +243,19 @@ export async function ignoreErrno<T>(name: keyof typeof Errno, call: Promise<T>)
   }
 }
 
-/** Sets `mayHaveExecuted` on a RadosError, for a call whose earlier ops may have had an effect. Returns the error. */
+/**
+ * Returns a copy of an error with further fields. Several calls can fail with the same error, such as the reason of a signal, so what
+ * is true of only one of them must not be added to the original.
+ */
+export function amendError(error: RadosError, fields: object): RadosError {
+  const copy = Object.setPrototypeOf(new Error(), Object.getPrototypeOf(error) as object) as RadosError
+  const stack = { value: error.stack, writable: true, configurable: true }
+  return Object.assign(Object.defineProperties(copy, { ...Object.getOwnPropertyDescriptors(error), stack }), fields)
+}
+
+/** Returns the error of a call whose earlier ops may have had an effect. A RadosError then has `mayHaveExecuted`. */
 export const withMayHaveExecuted = (error: unknown): unknown =>
-  error instanceof RadosError ? Object.assign(error, { mayHaveExecuted: true }) : error
+  error instanceof RadosError && !error.mayHaveExecuted ? amendError(error, { mayHaveExecuted: true }) : error
 
 export const closedError: ErrorFactory = (ref, mayHaveExecuted) => new RadosClosedError(ref, mayHaveExecuted)
 export const blocklistedError: ErrorFactory = (ref, mayHaveExecuted) => new BlocklistedError(ref, mayHaveExecuted)

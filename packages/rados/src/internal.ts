@@ -32,6 +32,6 @@ export interface InternalPoolView extends PoolView {
 export const withView = (pool: Pool, view: InternalPoolView): Pool => pool.with(view)
 
 export { countObjects, objectTruncation, periodOf, toImage, toObjects } from './layout.js'
-export { ignoreErrno } from './errors.js'
+export { amendError, ignoreErrno } from './errors.js'
 export { causeBehind } from './objecter/op.js'
 export { MonCommandError } from '@cephwire/mon-client'

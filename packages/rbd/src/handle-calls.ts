@@ -2,7 +2,7 @@
   The calls in flight on an image handle that has to be closed: their order after its write streams, and their cancellation
 */
 import { Errno } from '@cephwire/codec'
-import { onAbort, raceSignal } from '@cephwire/internal'
+import { onAbort, raceSignal, settleAll } from '@cephwire/internal'
 import { RadosError } from '@cephwire/rados'
 import { track, waitFor } from './core/wait.js'
 import { DESTROY_TIMEOUT_MS } from './lock/exclusive-lock.js'
@@ -18,6 +18,10 @@ export interface CallSettings {
   readonly range?: Extent | undefined
   /** Whether the call writes a chunk of a write stream, and so must not wait for the streams. Default: false. */
   readonly isOfStream?: boolean
+  /** Whether the call fails if the data of a write stream cannot be written. Default: false. */
+  readonly reportsStreams?: boolean
+  /** Whether the call creates an image. After `destroy()`, it may take as long to remove it as after an abort. Default: false. */
+  readonly createsImage?: boolean
 }
 
 /** Runs the calls of a handle, and implements the waiting of its `close()` and the cancellation of its `destroy()`. */
@@ -39,27 +43,39 @@ export class HandleCalls {
 
   /** Runs a call after the data of the write streams. `work` gets the options with a signal that `destroy()` aborts too. */
   run<Options extends OpOptions, T>(
-    { kind = 'read', range, isOfStream = false }: CallSettings,
+    settings: CallSettings,
     given: Options,
     work: (options: Options) => Promise<T>
   ): Promise<T> {
+    const { kind = 'read', isOfStream = false, createsImage = false } = settings
     const { signal, unsubscribe } = eitherSignal(given.signal, this.#stop[kind].signal)
     const options = { ...given, signal }
-    const flushing = isOfStream ? undefined : this.#waitForStreams(range, options)
-    const working = flushing === undefined ? work(options) : flushing.then(() => work(options))
-    return track(this.#pending, raceSignal(working, this.#giveUp.signal).finally(unsubscribe))
+    const flushing = isOfStream ? undefined : this.#waitForStreams(settings, options)
+    const started = flushing === undefined ? work(options) : flushing.then(() => work(options))
+    const working = kind === 'write' ? started.catch(this.#failWrite) : started
+    const giveUp = createsImage ? undefined : this.#giveUp.signal
+    return track(this.#pending, raceSignal(working, giveUp).finally(unsubscribe))
+  }
+
+  /**
+   * Rethrows the error of a write, after `destroy()` only when the ops have ended. A connection may still be sending the caller's
+   * buffer. If that changed, the op would have to be resent, which a destroyed handle does not do, and the lock would stay.
+   */
+  readonly #failWrite = async (error: unknown): Promise<never> => {
+    if (this.#stop.write.signal.aborted) await this.#lock.drainWrites()
+    throw error
   }
 
   /** Does the same as `run()` for an iterator or a read stream, which `close()` does not wait for. */
   async *iterate<Options extends OpOptions, T>(
-    { range }: CallSettings,
+    settings: CallSettings,
     given: Options,
     items: (options: Options) => AsyncIterable<T>
   ): AsyncGenerator<T, void, undefined> {
     const { signal, unsubscribe } = eitherSignal(given.signal, this.#stop.read.signal)
     const options = { ...given, signal }
     try {
-      await this.#waitForStreams(range, options)
+      await this.#waitForStreams(settings, options)
       for await (const item of items(options)) {
         yield item
         signal.throwIfAborted()
@@ -93,10 +109,11 @@ export class HandleCalls {
     await Promise.all([lock.destroy(reason(false)), stopped.catch(() => this.#giveUp.abort(reason(true)))])
   }
 
-  #waitForStreams(range: Extent | undefined, options: OpOptions): Promise<unknown> | undefined {
+  #waitForStreams({ range, reportsStreams }: CallSettings, options: OpOptions): Promise<unknown> | undefined {
     const lock = this.#lock
     const flushing = this.#flushStreams(range)
-    return flushing && waitFor(flushing, lock.lease.image, options, { onTimeout: timeout => lock.busyError(timeout) })
+    const flushed = reportsStreams === true ? flushing : flushing?.catch(() => undefined)
+    return flushed && waitFor(flushed, lock.lease.image, options, { onTimeout: timeout => lock.busyError(timeout) })
   }
 
   /** Writes the data that the streams hold for a range. Returns undefined if there is nothing to wait for. */
@@ -104,7 +121,7 @@ export class HandleCalls {
     const writers = [...this.writers].filter(each => range === undefined || each.overlaps(range.offset, range.length))
     // Each call also waits for the previous flush, so that it does not overtake the calls that wait for that flush.
     if (writers.length === 0) return this.#flushing
-    const flushing = Promise.all([this.#flushing ?? Promise.resolve(), ...writers.map(each => each.flush())]).finally(
+    const flushing = settleAll([this.#flushing ?? Promise.resolve(), ...writers.map(each => each.flush())]).finally(
       () => {
         if (this.#flushing === flushing) this.#flushing = undefined
       }

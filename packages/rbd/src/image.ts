@@ -413,7 +413,7 @@ export class Image implements AsyncDisposable {
 
   /**
    * Immediately closes an image that was opened with `writable` or `watch`. Pending method calls stop as if their signal had been
-   * aborted, and reject with ECANCELED.
+   * aborted, and reject with ECANCELED. A copy or a clone may still be removing its incomplete image when this method resolves.
    * The exclusive lock is not released until all writes already sent have completed. If that takes more than a second,
    * any client that needs the lock will blocklist this client. Does nothing if the image was opened with neither
    * option. Idempotent.
@@ -515,12 +515,13 @@ export class Image implements AsyncDisposable {
    */
   async flush(options: OpOptions = {}): Promise<void> {
     options = readOptions(options, opKinds, 'image.flush')
-    await this.#call('flush', options, async (image, options) => {
+    const flush: Work<OpOptions, void> = async (image, options) => {
       const { lock } = image
       options.signal?.throwIfAborted()
       if (lock !== undefined)
         await waitFor(lock.flush(), image, options, { onTimeout: timeout => lock.busyError(timeout) })
-    })
+    }
+    await this.#call('flush', options, flush, { reportsStreams: true })
   }
 
   /**
@@ -528,7 +529,8 @@ export class Image implements AsyncDisposable {
    * chunks into writes of up to 4 MiB and keeps up to 10 writes in flight. All data is durable by the time it emits
    * `finish`. Later calls on this handle wait for the chunks whose callbacks have been called.
    *
-   * The stream does not grow the image, and it fails with the same errors as {@link Image.write}.
+   * The stream does not grow the image, and it fails with the same errors as {@link Image.write}. Of the calls that are waiting
+   * for its data, only `flush()` and `close()` fail with it.
    */
   createWriteStream(options: WriteStreamOptions = {}): Writable {
     options = readOptions(options, writeStreamKinds, 'image.createWriteStream')
@@ -1087,7 +1089,7 @@ export class Image implements AsyncDisposable {
   async clone(child: NewImageSpec, options: CloneOptions = {}): Promise<Image> {
     const ref = parseNewImageSpec(this.#client, child, 'image.clone')
     options = readCloneOptions(options, 'image.clone')
-    return this.#call('clone', options, async (image, options) => {
+    return this.#create('clone', options, async (image, options) => {
       const { signal, timeout } = options
       const location = await cloneImage(image, ref, options)
       return new Image(this.#client, await openImageCtx(image.rados, location, { signal, timeout }))
@@ -1105,7 +1107,7 @@ export class Image implements AsyncDisposable {
     const client = this.#client
     const ref = parseNewImageSpec(client, destination, 'image.copy')
     options = readCopyOptions(options, copyKinds, 'image.copy')
-    return this.#call('copy', options, async (image, options) => {
+    return this.#create('copy', options, async (image, options) => {
       const source = await this.#current(image, options, QUICK)
       return new Image(client, await copyImage(source, ref, options))
     })
@@ -1124,7 +1126,7 @@ export class Image implements AsyncDisposable {
     options = readCopyOptions(options, deepCopyKinds, 'image.deepCopy')
     if (![1, 2].includes(options.cloneFormat ?? 1))
       throw outOfRange('image.deepCopy(): option cloneFormat: expected 1 or 2')
-    return this.#call('deepCopy', options, async (image, options) => {
+    return this.#create('deepCopy', options, async (image, options) => {
       const source = await this.#current(image, options)
       return new Image(client, await deepCopyImage(source, ref, options))
     })
@@ -1200,6 +1202,11 @@ export class Image implements AsyncDisposable {
       if (this.#calls === undefined) return work(image, options)
       return this.#calls.run(settings, options, options => work(image, options))
     })
+  }
+
+  /** Runs a method that creates another image. */
+  #create<O extends OpOptions>(method: string, options: O, work: Work<O, Image>): Promise<Image> {
+    return this.#call(method, options, work, { createsImage: true })
   }
 
   /**

@@ -1,11 +1,19 @@
 import { buffer } from 'node:stream/consumers'
 import { setTimeout } from 'node:timers/promises'
+import { systemClock } from '@cephwire/internal'
+import { createMemoryNetwork } from '@cephwire/messenger/testing'
+import { connect } from '@cephwire/rados'
+import { Rbd } from '@cephwire/rbd'
+import { createTestMonitor } from '@cephwire/test-monitor'
 import { expectStoppedByDestroy } from '@cephwire/testing/api-rules'
 import { rejection } from '@cephwire/testing/async'
+import { useSimulatedTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { KiB, useFixture } from './support/fixture.js'
 import { collect, diffOf, fill, historyOf, streamOf } from './support/transfer.js'
+import type { Rados } from '@cephwire/rados'
 import type { Image } from '@cephwire/rbd'
+import type { TestCluster } from '@cephwire/test-monitor'
 
 const OBJECT = 4 * KiB
 const SIZE = 12 * OBJECT
@@ -64,6 +72,64 @@ describe('Image#destroy() during a long call', () => {
   }
 })
 
+describe('Image#destroy() on a distant cluster', () => {
+  const time = useSimulatedTime()
+  let cluster: TestCluster
+  let rados: Rados
+  let rbd: Rbd
+  const data = Buffer.alloc(256 * KiB, 1)
+
+  async function start(): Promise<void> {
+    const network = createMemoryNetwork({ clock: systemClock, random: () => 0.5, latency: [20, 20] })
+    cluster = await createTestMonitor({ osds: 1, listen: network.listen })
+    cluster.state.osdmap.addPool('rbd', { size: 1, pgNum: 1 })
+    rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey, dial: network.dial, msMode: 'crc' })
+    rbd = new Rbd(rados)
+    await rbd.create('rbd/disk', data.length, { objectSize: 128 * KiB })
+  }
+  beforeEach(() => time.run(start()))
+  afterEach(() => time.run(rados.destroy().then(() => cluster.destroy())))
+
+  async function lockersAfterDestroy(image: Image): Promise<unknown> {
+    await image.destroy()
+    await systemClock.sleep(5000)
+    return (await (await rbd.open(image.spec)).listLockers()).lockers
+  }
+
+  it('destroy() releases the lock if the caller reuses the buffer of a write as soon as that is rejected', async () => {
+    const image = await time.run(rbd.open('rbd/disk', { writable: true }))
+    await time.run(image.write(data))
+    const buffer = Buffer.from(data)
+    const written = rejection(image.write(buffer)).then(() => buffer.fill(2))
+    await time.advance(1)
+    expect(await time.run(lockersAfterDestroy(image))).to.deep.equal([])
+    await written
+  })
+
+  it('destroy() releases the lock if one write is partly stored and another has sent nothing', async () => {
+    const image = await time.run(rbd.open('rbd/disk', { writable: true }))
+    await time.run(image.write('x'))
+    // The first object exists, and the second has to be marked in the object map first.
+    const writes = [image.write('xx', { offset: 128 * KiB - 1 }), image.write('x', { offset: 128 * KiB + 1 })]
+    const settled = Promise.allSettled(writes)
+    await time.advance(1)
+    expect(await time.run(lockersAfterDestroy(image))).to.deep.equal([])
+    await settled
+  })
+
+  it('a copy that destroy() has stopped removes its image, even if that takes more than a second', async () => {
+    const image = await time.run(rbd.open('rbd/disk', { writable: true }))
+    await time.run(image.write(data))
+    const progress = (): void => {
+      cluster.osd(0).faults = { delay: 100 }
+      void image.destroy()
+    }
+    const error = await time.run(rejection(image.copy('rbd/copy', { progress })))
+    expect(error).to.include({ code: 'ECANCELED' })
+    expect(await time.run(collect(rbd.list('rbd')))).to.have.length(1)
+  })
+})
+
 describe('the calls of an image that has a write stream', () => {
   const f = useFixture()
   const START = { length: 5, encoding: 'utf8' } as const
@@ -94,6 +160,12 @@ describe('the calls of an image that has a write stream', () => {
     const image = await withHeldBytes()
     await Promise.all([image.write('J'), image.close()])
     expect(await stored('rbd/disk')).to.equal('Jello')
+  })
+
+  it('the error of a write stream does not fail the other calls that wait for its bytes', async () => {
+    const image = await withHeldBytes(SIZE)
+    await Promise.all([image.getInfo(), image.write('other')])
+    expect(await stored('rbd/disk')).to.equal('other')
   })
 
   for (const method of ['flush', 'close'] as const) {

@@ -276,11 +276,11 @@ export const timeoutError = (op: Op): RadosTimeoutError =>
   new RadosTimeoutError(op.request.ref, op.request.timeout, timeoutCauseOf(op), mayHaveExecuted(op))
 
 /**
- * Returns the signal's reason. If that is a RadosError, such as LockLostError, sets `mayHaveExecuted` for a sent write.
+ * Returns the signal's reason. If that is a RadosError, such as LockLostError, a sent write gets a copy with `mayHaveExecuted`.
  */
 export const abortReason = (op: Op, { reason }: AbortSignal): unknown => sendError(op, reason)
 
-/** Returns the error that keeps an op from being sent. On a RadosError, sets `mayHaveExecuted` if an earlier attempt was sent. */
+/** Returns the error that keeps an op from being sent. A RadosError has `mayHaveExecuted` if an earlier attempt was sent. */
 export const sendError = (op: Op, error: unknown): unknown => (mayHaveExecuted(op) ? withMayHaveExecuted(error) : error)
 
 /**

@@ -1,6 +1,7 @@
 import { Errno } from '@cephwire/codec'
 import { isError } from '@cephwire/codec/internal'
 import { isErrno, PoolNotFoundError, RadosError } from '@cephwire/rados'
+import { amendError } from '@cephwire/rados/internal'
 import type { Pool } from '@cephwire/rados'
 
 /** Cause of EDQUOT when a snapshot is added to an image's header. */
@@ -33,16 +34,17 @@ export const imageError = (errno: keyof typeof Errno, pool: Pool, oid: string, w
 export async function throwAfterCleanup(error: unknown, cleanup: Promise<unknown>, leftover: string): Promise<never> {
   const isClean = await cleanup.then(() => true).catch(() => false)
   if (isClean) throw error
-  // Only a RadosError is modified. Anything else may be the reason of the caller's signal, and is wrapped instead.
+  // Anything but a RadosError may be the reason of the caller's signal, and is wrapped.
   const why = isError(error) ? error.message : String(error)
   const failure =
     error instanceof RadosError ? error : new RadosError(Errno.ECANCELED, { pool: '', oid: '' }, why, { cause: error })
   const { leftover: earlier } = failure as { readonly leftover?: string }
   const message = `${failure.message}. ${leftover}`
-  throw Object.assign(failure, { message, leftover: earlier === undefined ? leftover : `${earlier}. ${leftover}` })
+  throw amendError(failure, { message, leftover: earlier === undefined ? leftover : `${earlier}. ${leftover}` })
 }
 
-const named = new WeakSet<RadosError>()
+/** Marks an error that names an image. It is a property, so that a copy of the error has it too. */
+const NAMED = Symbol('named')
 
 /**
  * Rewrites the message of a RadosError to name the image instead of the RADOS object. The class and fields are
@@ -51,8 +53,8 @@ const named = new WeakSet<RadosError>()
  * @returns the same error
  */
 export function withSubject(error: unknown, subject: string): unknown {
-  if (!(error instanceof RadosError) || error.oid === '' || named.has(error)) return error
-  named.add(error)
+  if (!(error instanceof RadosError) || error.oid === '' || NAMED in error) return error
+  Object.defineProperty(error, NAMED, { value: true })
   const { message, stack } = error
   const start = message.lastIndexOf(` (${error.pool}/`)
   if (start < 0) return error
