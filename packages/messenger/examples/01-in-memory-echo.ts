@@ -18,7 +18,7 @@ async function serve(): Promise<void> {
   const name = { type: EntityType.Mon, num: 0n }
   const connection = await accept(theirs, { protocol: 'msgr2', addrs: [addr], name, authenticator: serverAuth })
   for await (const message of connection) {
-    if (connection.state === 'closed') continue // the client has gone, but its last messages still arrive
+    if (connection.state !== 'ready') continue // the connection is ending, but its last messages still arrive
     connection.send(message)
     await connection.flushed().catch(() => undefined) // backpressure, for a client that does not read its replies
   }

@@ -23,7 +23,7 @@ async function serve(socket: Socket): Promise<void> {
   })
   for await (const { tid, front } of connection) {
     const { text } = decode(request.codec, front)
-    if (connection.state === 'closed') continue // the client has gone, but its last messages still arrive
+    if (connection.state !== 'ready') continue // the connection is ending, but its last messages still arrive
     connection.send({ type: reply.type, tid, front: encode(reply.codec, { words: text.split(' ').length }) })
     await connection.flushed().catch(() => undefined) // backpressure, for a client that does not read its replies
   }

@@ -9,7 +9,7 @@ import { createFakeClock } from '@cephwire/messenger/testing'
 import { nextMessage } from './support/attack.js'
 import { noneAuthenticator } from './support/authenticators.js'
 import type { AddressInfo, Server, Socket } from 'node:net'
-import type { Connection } from '@cephwire/messenger'
+import type { ConnectInit, Connection } from '@cephwire/messenger'
 import type { FakeClock } from '@cephwire/messenger/testing'
 
 const nothing = new Uint8Array(0)
@@ -26,12 +26,12 @@ describe('the end of a TCP connection', () => {
   /** The peer's socket. */
   let socket: Socket
 
-  beforeEach(async () => {
+  async function start(options: Partial<ConnectInit> = {}): Promise<void> {
     clock = createFakeClock()
     server = createServer({ allowHalfOpen: true }).listen(0, '127.0.0.1')
     await once(server, 'listening')
     const addr = parseEntityAddr(`v2:127.0.0.1:${(server.address() as AddressInfo).port}`)
-    const connecting = connect({ addr, authenticator: noneAuthenticator(), clock })
+    const connecting = connect({ addr, authenticator: noneAuthenticator(), clock, ...options })
     ;[socket] = (await once(server, 'connection')) as [Socket]
     peer = await accept(socketTransport(socket, remoteAddr(socket, 'msgr2')), {
       protocol: 'msgr2',
@@ -40,13 +40,16 @@ describe('the end of a TCP connection', () => {
       authenticator: { begin: () => done, more: () => done }
     })
     client = await connecting
-  })
+  }
 
-  afterEach(async () => {
+  async function stop(): Promise<void> {
     client.destroy()
     peer.destroy()
     await once(server.close(), 'close')
-  })
+  }
+
+  beforeEach(() => start())
+  afterEach(stop)
 
   const expectReset = async (): Promise<void> =>
     void expect(await peer.closed).to.have.nested.property('cause.code', 'ECONNRESET')
@@ -83,6 +86,26 @@ describe('the end of a TCP connection', () => {
     expect(await client.closed)
       .to.be.instanceOf(ConnectionFaultError)
       .and.to.match(/closeTimeout/)
+  })
+
+  it('a connection is in the state closing, and still receives, until the peer has confirmed the close', async () => {
+    socket.pause()
+    const closing = client.close()
+    peer.send(small)
+    expect([(await nextMessage(client)).type, client.state]).to.deep.equal([small.type, 'closing'])
+    socket.resume()
+    await closing
+    expect(client.state).to.equal('closed')
+  })
+
+  it('the keepalive ends a close() without closeTimeout whose peer is frozen', async () => {
+    await stop()
+    await start({ limits: { closeTimeout: 0 }, keepalive2: {} })
+    socket.pause()
+    client.send(small)
+    void client.close()
+    await clock.advance(45_000)
+    expect([client.state, String(await client.closed)].join()).to.match(/^closed,.*KEEPALIVE2 unanswered/)
   })
 
   it('closed reports the fault if the peer resets the connection during close()', async () => {

@@ -34,7 +34,7 @@ void connect({ addr, onPhase: phase => phase satisfies string })
 void connect({ addr, globalSeq: 1 })
 
 connection satisfies AsyncIterable<Message> & AsyncDisposable
-connection.state satisfies 'ready' | 'closed'
+connection.state satisfies 'ready' | 'closing' | 'closed'
 connection.globalId satisfies bigint
 connection.recentFrames() satisfies readonly FrameRecord[]
 void (connection.closed satisfies Promise<Error | undefined>)

@@ -2,7 +2,8 @@
   A lossless session as a client: a sequence of connections that share one SessionState.
 
     ready ── fault ──▶ reconnecting ── SESSION_RECONNECT_OK ──▶ ready
-      └─────────────────────┴── close(), destroy(), a reset, an error that is not retryable ──▶ closed
+      ├─────────────────────┼── close() ──▶ closing ──▶ closed
+      └─────────────────────┴── destroy(), a reset, an error that is not retryable ──▶ closed
 */
 import { CephError, formatEntityAddrvec } from '@cephwire/codec'
 import {
@@ -60,7 +61,7 @@ export interface LosslessSessionInit {
 }
 
 /** State of a lossless session. `closed` is final. */
-export type LosslessSessionState = 'ready' | 'reconnecting' | 'closed'
+export type LosslessSessionState = 'ready' | 'reconnecting' | 'closing' | 'closed'
 
 const initKinds = {
   connect: 'function',
@@ -136,7 +137,8 @@ export class LosslessSession implements AsyncIterable<Message> {
   }
 
   get state(): LosslessSessionState {
-    return this.#isClosed ? 'closed' : this.#connection?.state === 'ready' ? 'ready' : 'reconnecting'
+    if (this.#isClosed) return 'closed'
+    return this.#isClosing ? 'closing' : this.#connection?.state === 'ready' ? 'ready' : 'reconnecting'
   }
 
   get peer(): Peer {
@@ -193,7 +195,7 @@ export class LosslessSession implements AsyncIterable<Message> {
       await this.#waitForChange(signal)
       // The last acknowledgement may be followed at once by the end of the session.
       if (this.#state.ackedSeq >= seq) return
-      if (this.state === 'ready' && this.#connection!.isPaused && this.#progress === progress) {
+      if (this.#connection!.state !== 'closed' && this.#connection!.isPaused && this.#progress === progress) {
         const unread = this.#state.received.messages.length
         const text = `No acknowledgement can arrive behind ${unread} unread messages: iterate over the session while you wait`
         throw new SessionFullError(text, this.#context)

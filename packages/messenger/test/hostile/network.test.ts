@@ -115,7 +115,7 @@ describe('hostile networks', () => {
     expect(connection.bufferedBytes).to.be.greaterThan(0)
     const closing = connection.close()
     await clock.advance(199)
-    expect(connection.state).to.equal('ready')
+    expect(connection.state).to.equal('closing')
     await clock.advance(1)
     await closing
     expect(connection.state).to.equal('closed')
