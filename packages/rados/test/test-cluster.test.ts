@@ -31,6 +31,23 @@ describe('The test cluster, as the tests of a user see it', () => {
     await written
   })
 
+  it('the writes that wait for an inactive PG are executed in order when min_size is lowered', async () => {
+    await cluster.osd(0).stop()
+    await cluster.osd(1).stop()
+    const written = Promise.all(['1', '2', '3'].map(text => pool.append('a', text)))
+    await rejection(pool.stat('a', { timeout: 100 }), RadosTimeoutError)
+    await rados.mon.command('osd pool set data min_size 1')
+    await written
+    expect(await pool.read('a', 'utf8')).to.equal('123')
+  })
+
+  it('copy() gives its target the mtime of the source', async () => {
+    const mtime = new Date('2001-01-01')
+    await pool.writeFull('a', 'x', { mtime })
+    await pool.copy('a', 'b')
+    expect((await pool.stat('b')).mtime).to.deep.equal(mtime)
+  })
+
   it('a pool with the flag nodelete cannot be deleted', async () => {
     await rados.mon.command('osd pool set data nodelete true')
     expect(await rejection(rados.deletePool('data'))).to.include({ code: 'EPERM' })

@@ -47,8 +47,8 @@ import type { ClassMethod, ClassMethodContext } from './classes/class-method.js'
 export interface Draft {
   readonly object: StoredObject
   readonly snapid: bigint
-  /** Modification time that the client sent with the op. */
-  readonly mtime: Utime
+  /** Modification time that the op records: the client's, unless the op copies an object. */
+  mtime: Utime
   readonly classes: ReadonlyMap<string, ClassMethod>
   readonly classContext: ClassMethodContext
   /** Looks up another object in the cluster's store. */
@@ -376,6 +376,8 @@ const steps: Readonly<Record<number, Step>> = {
     if (source === draft.object) throw fail(Errno.EINVAL, 'source and destination are the same object')
     const content = snapid === NO_SNAP ? source.head : contentAt(source, snapid)
     if (content === undefined) throw fail(Errno.ENOENT, 'no such object')
+    // As in Ceph, the later steps of the op keep the mtime of the source too.
+    draft.mtime = content.mtime
     return change(draft, content)
   },
   [OsdOpCode.OmapSetVals](draft, { input }) {

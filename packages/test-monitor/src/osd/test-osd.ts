@@ -39,6 +39,13 @@ const faultKinds = {
 /** State and settings that all OSDs of a cluster share. */
 export interface OsdContext extends DaemonContext, OpContext {}
 
+/** An op, and the connection on which it has arrived. */
+interface ClientOp {
+  readonly op: MOSDOp
+  readonly message: Message
+  readonly connection: Connection
+}
+
 /** A mock OSD that stores its objects in memory. */
 export class TestOsd implements AsyncDisposable {
   readonly id: number
@@ -46,6 +53,8 @@ export class TestOsd implements AsyncDisposable {
   readonly #port: DaemonPort
   #faults: OsdFaults = {}
   #served = 0
+  /** Ops that wait for their PG to become active, oldest first. */
+  readonly #waitingForActive: ClientOp[] = []
   /** Ends the delays of ops when the OSD stops. */
   #stopped = new AbortController()
   #unsubscribe = (): void => undefined
@@ -96,6 +105,9 @@ export class TestOsd implements AsyncDisposable {
     this.#unsubscribe = state.onChange('osdmap', () => {
       for (const connection of this.connections) this.#sendMaps(connection, state.osdmap.epoch - 1)
       this.#context.watches.removeBlocklisted(addr => this.#isBlocklisted(addr))
+      // As in Ceph, the ops of a client that has disconnected are discarded.
+      const waiting = this.#waitingForActive.splice(0).filter(({ connection }) => connection.state === 'ready')
+      for (const each of waiting) this.#serve(each).catch(() => each.connection.destroy())
     })
   }
 
@@ -113,7 +125,7 @@ export class TestOsd implements AsyncDisposable {
   }
 
   async #handleMessage(connection: Connection, message: Message): Promise<void> {
-    const { delay, silent, dropReplyEvery } = this.faults
+    const { delay, silent } = this.faults
     const { tid } = message
     if (message.type === MCommand.type) {
       const rs = 'a test OSD has no commands'
@@ -125,29 +137,40 @@ export class TestOsd implements AsyncDisposable {
     const op = decodeFront(MOSDOp, message)
     const { epoch } = this.#context.state.osdmap
     if (op.osdmapEpoch < epoch) this.#sendMaps(connection, op.osdmapEpoch)
+    await this.#serve({ op, message, connection })
+  }
+
+  async #serve({ op, message, connection }: ClientOp): Promise<void> {
     if (!this.#shouldServe(op)) return
+    if (!this.#isActive(op)) return void this.#waitingForActive.push({ op, message, connection })
+    const { dropReplyEvery } = this.faults
     const reply = this.#execute(op, message, connection)
     if (dropReplyEvery !== undefined && ++this.#served % dropReplyEvery === 0) {
       // The earlier replies of this tick are still queued. Without them, a client with many ops in flight would never complete one.
       await connection.flushed()
       connection.destroy()
-    } else connection.send({ ...reply, tid })
+    } else connection.send({ ...reply, tid: message.tid })
   }
 
   /**
-   * Returns whether this OSD serves an op. Misdirected ops, ops for a PG below `min_size` and writes to a full pool
+   * Returns whether this OSD serves an op. Misdirected ops and writes to a full pool
    * are dropped without a reply: the client waits for a new osdmap.
    */
   #shouldServe(op: MOSDOp): boolean {
     const { pgid } = op.pgid
     const { map } = this.#context.state.osdmap
-    const pool = map.pools.get(pgid.pool)
-    if (pool === undefined) return false
+    if (!map.pools.has(pgid.pool)) return false
     if (this.#lacksSpace(op) && (op.flags & OsdFlag.FullTry) === 0) return false
     const { acting, actingPrimary } = osdMapPgToOsds(map, pgid)
-    if (acting.filter(osd => osd !== CRUSH_ITEM_NONE).length < pool.minSize) return false
     const isReplicaRead = (op.flags & (OsdFlag.BalanceReads | OsdFlag.LocalizeReads)) !== 0 && !op.ops.some(isWrite)
     return actingPrimary === this.id || (isReplicaRead && acting.includes(this.id))
+  }
+
+  /** Returns whether the PG of an op has at least `min_size` OSDs. */
+  #isActive({ pgid: { pgid } }: MOSDOp): boolean {
+    const { map } = this.#context.state.osdmap
+    const { acting } = osdMapPgToOsds(map, pgid)
+    return acting.filter(osd => osd !== CRUSH_ITEM_NONE).length >= map.pools.get(pgid.pool)!.minSize
   }
 
   #lacksSpace({ pgid: { pgid }, ops, flags }: MOSDOp): boolean {
