@@ -24,13 +24,12 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     tests: ['test/session/late-changes.test.ts', 'hangs but acks keepalives']
   },
   {
-    what: 'leaving a stalled monitor',
-    fault:
-      'With short timeouts, every call would fail for 35 s at a hung monitor, or behind a path that drops large packets.',
-    file: 'mon-client/src/session/keeper.ts',
-    code: 'this.#liveness?.stalled()',
-    instead: 'void 0',
-    tests: ['test/session/late-changes.test.ts', 'a read times out and the ping has no reply']
+    what: 'keeping a monitor whose message is still arriving',
+    fault: 'On a slow link, a reply that takes more than 35 s would start again at each monitor.',
+    file: 'mon-client/src/session/liveness.ts',
+    code: 'facts.isReceiving &&',
+    instead: 'false &&',
+    tests: ['test/session/liveness.test.ts', 'while its message is arriving']
   },
   {
     what: 'holding a change while the monitor is in doubt',

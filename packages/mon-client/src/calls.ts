@@ -97,7 +97,7 @@ export class MonCalls {
     const details = (): Partial<MonTimeoutInit> | 'wait' => {
       if (keepsWaiting?.() === true) return 'wait'
       const current = facts()
-      return { mayHaveExecuted: current.mayHaveExecuted, ...this.#explainer.timedOut(current, timeout) }
+      return { mayHaveExecuted: current.mayHaveExecuted, ...this.#explainer.timedOut(current) }
     }
     const deadline = { signal, timeout, closing: this.closing }
     const cancelPing = timeout > 0 ? setTimer(this.#clock, pingDelay(timeout), ping) : undefined

@@ -1,17 +1,24 @@
 /// <reference types="node" preserve="true" />
 // For the other packages of Cephwire. Not part of the public API.
-import type { LosslessSession } from '@cephwire/messenger'
+import type { Connection, LosslessSession } from '@cephwire/messenger'
 import type { WaitOptions } from './call-options.js'
 import type { MonClient } from './client.js'
 import type { CephOptions } from './config/ceph-options.js'
+import type { ConnectToOptions } from './daemons/connection.js'
 import type { ConnectToMdsOptions, MdsTarget } from './daemons/mds.js'
 import type { OsdMapUpdate } from './subscriptions/decoded-maps.js'
 import type { EncodedOsdMaps } from './subscriptions/maps.js'
 
-// The published types of MonClient, CephOptions and OsdMapUpdate omit the following members, and their sources document them.
+// The published types of MonClient, ConnectToOptions, CephOptions and OsdMapUpdate omit the following members, and their sources document them.
 
 export const connectToMds = (mon: MonClient, mds: MdsTarget, options?: ConnectToMdsOptions): Promise<LosslessSession> =>
   mon.connectToMds(mds, options)
+
+export const connectToOsd = (
+  mon: MonClient,
+  osd: number,
+  options: ConnectToOptions & { readonly keepaliveFactor: () => number }
+): Promise<Connection> => mon.connectTo(`osd.${osd}`, options)
 
 export const getOsdMapEpochInBackground = async (mon: MonClient, options: WaitOptions): Promise<number> =>
   (await mon.getVersionInBackground('osdmap', options)).newest

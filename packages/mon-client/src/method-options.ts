@@ -41,7 +41,8 @@ const connectionOptions = {
 } as const
 export const connectToOptions = {
   ...connectionOptions,
-  osdmap: 'object'
+  osdmap: 'object',
+  keepaliveFactor: 'function'
 } as const satisfies OptionKinds<ConnectToOptions>
 export const connectToMdsOptions = {
   ...connectionOptions,

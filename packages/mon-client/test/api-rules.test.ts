@@ -150,6 +150,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       addrFor: plain(({ addrFor }) => addrFor([], 'secure')),
       splitCephArgs: plain(({ splitCephArgs }) => splitCephArgs('--id a')),
       connectToMds: { exempt: 'it is tested as a member of MonClient' },
+      connectToOsd: { exempt: 'it is tested as connectTo() of MonClient' },
       getOsdMapEpochInBackground: { exempt: 'only the objecter calls it, with fixed options' },
       sharedEpochsOf: { exempt: 'it gives the objecter the bytes that the watchers share' },
       unsupportedOptionError: { exempt: 'it returns an error' }

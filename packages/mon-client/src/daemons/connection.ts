@@ -7,9 +7,11 @@ import {
   TicketExpiredError
 } from '@cephwire/auth'
 import { entityTypeName, formatEntityAddrvec } from '@cephwire/codec'
+import { withDefaults } from '@cephwire/internal'
 import { connect, MessengerError, SessionResetError } from '@cephwire/messenger'
 import { publishDaemon } from '../diagnostics.js'
 import { ConfigError, sanitize } from '../errors.js'
+import { defaultMonClientOptions } from '../options.js'
 import { commonInit, conModesFor, withFreshNonce, withOverrides } from '../session/mon-connection.js'
 import { addrFor } from '../session/targets.js'
 import { DaemonMaps } from './maps.js'
@@ -190,6 +192,8 @@ export interface ConnectToOptions extends WaitOptions {
   readonly limits?: Optional<MessengerLimits> | undefined
   /** Keepalive interval and timeout for this connection. Default of each: the same as for monitor sessions. */
   readonly keepalive?: Keepalive2Options | undefined
+  /** @internal Returns the factor by which the keepalive timeout is extended. Called before each keepalive. */
+  readonly keepaliveFactor?: (() => number) | undefined
   /**
    * The osdmap in which to look up the OSD, for callers that already track it. Default: fetched from the monitors,
    * which requires a quorum.
@@ -268,12 +272,21 @@ export async function connectToDaemon(
         ? authNoneService({ entity, globalId, service })
         : cephxService({ tickets, service, clock: init.clock }),
     preferredModes: conModesFor(msMode, tickets === undefined ? 'none' : 'cephx', option),
-    // `mon_client_ping_timeout = 0` is for monitors. A dead connection to another daemon must still be noticed.
-    ...(init.keepalive.timeout === 0 && { keepalive2: options.keepalive ?? {} }),
+    keepalive2: () => keepaliveOf(init, options),
     ...(session === undefined ? {} : { session }),
     // An MDS session is lossless: the MDS keeps it across reconnects.
     acceptLossless: service === ServiceId.Mds
   })
+}
+
+/** Returns the current timing of the keepalives to a daemon. The configuration database can change it. */
+function keepaliveOf({ keepalive }: DaemonSessionInit, options: ConnectToOptions): Keepalive2Options {
+  // `mon_client_ping_timeout = 0` is for monitors. A dead connection to another daemon must still be noticed.
+  const { interval, timeout } = withDefaults(
+    keepalive.timeout === 0 ? defaultMonClientOptions.keepalive : keepalive,
+    options.keepalive
+  )
+  return { interval, timeout: timeout * (options.keepaliveFactor?.() ?? 1) }
 }
 
 /** Delay before a ticket request is retried while there is no monitor session. */

@@ -34,7 +34,8 @@ export class DaemonMaps {
 
   /**
    * Looks something up in the latest osdmap, or in the cached one if the monitors do not reply, as when they have no quorum.
-   * As in librados, only the latest map can show that a target is down or does not exist.
+   * As in librados, only the latest map can show that a target is down or does not exist. This suits only `tell`, which looks its
+   * target up again if it has moved.
    *
    * @throws the TargetError of `find`; the errors of osdMap()
    */

@@ -40,7 +40,7 @@ class MgrSession {
       { send: message => this.#send(message), drain: () => drain(this.#connection) },
       {
         ping: () => context.explainer.ping(),
-        timedOut: (_, timeout) => context.explainer.timedOut(this.#progress.facts(LEAST_CAPS['mgrCommand()']), timeout)
+        timedOut: () => context.explainer.timedOut(this.#progress.facts(LEAST_CAPS['mgrCommand()']))
       }
     )
     onAbort(context.calls.closing, () => this.#requests.rejectAll(new MonClientClosedError()))

@@ -205,7 +205,7 @@ class Registration implements RegisteredService {
         progress: this.#progress
       })
       await runOrDestroy(signal, connection, () => this.#runSession(connection))
-      await connection.close()
+      connection.destroy()
     })
   }
 

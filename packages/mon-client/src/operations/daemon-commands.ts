@@ -1,7 +1,7 @@
 import { NIL_UUID, toBytes } from '@cephwire/codec/internal'
 import { OsdState } from '@cephwire/maps'
 import { decodeFront, encodeMessage, MMgrCommand, MMgrCommandReply } from '@cephwire/messages'
-import { MonSessionError } from '../errors.js'
+import { MonCommandError, MonSessionError } from '../errors.js'
 import { LEAST_CAPS } from '../least-caps.js'
 import { commandReplyOf, commandRequest, encodeTell, prepareCommand } from './command.js'
 import { openDedicatedConnection, withFreshNonce, withOverrides } from '../session/mon-connection.js'
@@ -46,7 +46,19 @@ export async function tellOtherDaemon(
   const progress = new DaemonProgress()
   const run = (signal: AbortSignal): Promise<CommandReply> => {
     if (target.type !== 'mgr') {
-      return tellDaemon({ ...common, locate: signal => locateIn(context, target, signal) }, connector, progress, signal)
+      const tell = (osdmap: 'cached' | 'latest'): Promise<CommandReply> =>
+        tellDaemon(
+          { ...common, locate: signal => locateIn(context, target, osdmap, signal) },
+          connector,
+          progress,
+          signal
+        )
+      return tell('cached').catch((error: unknown) => {
+        // An OSD answers ENOENT for a PG that has moved away, and the cached osdmap may not show the move.
+        const mayHaveMoved = target.type === 'pg' && error instanceof MonCommandError && error.code === 'ENOENT'
+        if (!mayHaveMoved) throw error
+        return tell('latest')
+      })
     }
     return withActiveMgr(daemonsOf(context).maps.mgrMaps(), target.id, signal, mgr => {
       progress.mgr = mgr
@@ -108,17 +120,13 @@ function lookupCaps({ capsCheck }: CommandContext, type: TellTarget['type']): re
 async function locateIn(
   context: CommandContext,
   target: Exclude<DaemonTarget, { readonly type: 'mgr' }>,
+  osdmap: 'cached' | 'latest',
   signal: AbortSignal
 ): Promise<Daemon> {
   const { maps } = daemonsOf(context)
-  switch (target.type) {
-    case 'osd':
-      return maps.findInOsdMap(map => osdIn(map, target.id), signal)
-    case 'pg':
-      return maps.findInOsdMap(map => primaryIn(map, target.id), signal)
-    case 'mds':
-      return mdsIn(await maps.fsMap(signal), target.id)
-  }
+  if (target.type === 'mds') return mdsIn(await maps.fsMap(signal), target.id)
+  const find = (map: OsdMap): Daemon => (target.type === 'osd' ? osdIn(map, target.id) : primaryIn(map, target.id))
+  return osdmap === 'cached' ? maps.findInOsdMap(find, signal) : find(await maps.osdMap(signal))
 }
 
 function nameOf({ type, id }: DaemonTarget): string {
@@ -150,7 +158,7 @@ export async function connectTo(context: CommandContext, to: string, options: Co
           })
         : target.type === 'osd' && options.osdmap !== undefined
           ? osdIn(options.osdmap, target.id)
-          : await locateIn(context, target, signal)
+          : await locateIn(context, target, 'latest', signal)
     if (target.type === 'mds') throwIfSessionOpen(context, daemon)
     progress.daemon = daemon.name
     // The service registration uses the client's address, and a second connection from that address would evict it.
@@ -193,7 +201,7 @@ async function namesOf(
     case 'mon':
       return context.monmaps.monmap.ranks.map(name => `mon.${name}`)
     case 'osd':
-      return (await maps.findInOsdMap(existing, signal)).map(osd => `osd.${osd}`)
+      return existing(await maps.osdMap(signal)).map(osd => `osd.${osd}`)
     case 'mds':
       return Array.from(allMds(await maps.fsMap(signal)), ({ name }) => `mds.${name}`)
     case 'mgr': {

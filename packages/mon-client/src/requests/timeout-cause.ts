@@ -52,7 +52,7 @@ export interface TimeoutExplainer {
   /** Starts collecting evidence. Called shortly before a request's deadline. */
   ping(): void
   /** Handles the expiry of a call's timeout. Returns the most likely cause, or undefined if there is no evidence. */
-  timedOut(facts: CallFacts, timeout: number): TimeoutCause | undefined
+  timedOut(facts: CallFacts): TimeoutCause | undefined
 }
 
 /** The state of the client's session at the time of a timeout. */
@@ -121,7 +121,7 @@ function explainStatus(status: PingedMonitor | undefined): TimeoutCause | undefi
 
 function explainMonitor(monitor: string, { status }: PingResult): TimeoutCause | undefined {
   if (status === undefined) {
-    const hint = `mon.${monitor} keeps the connection open but does not reply to a ping either: it hangs, or ${PACKETS_LOST}`
+    const hint = `mon.${monitor} keeps the connection open but does not reply to a ping either: it hangs, the link is busy, or ${PACKETS_LOST}`
     return { reason: 'stalled', hint }
   }
   return explainStatus(status)

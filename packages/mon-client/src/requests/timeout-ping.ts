@@ -1,12 +1,11 @@
 import { decodeFront, encodeMessage, MPing } from '@cephwire/messages'
 import { MonClientClosedError, MonSessionError } from '../errors.js'
 import { explainTimeout, isInQuorum } from './timeout-cause.js'
-import { PING_LEAD_MS } from './timers.js'
 import type { Clock, Message } from '@cephwire/messenger'
 import type { SessionKeeper } from '../session/keeper.js'
 import type { CallFacts, PingedMonitor, PingResult, TimeoutCause, TimeoutExplainer } from './timeout-cause.js'
 
-type PingSession = Pick<SessionKeeper, 'send' | 'monitor' | 'attempts' | 'stalled'>
+type PingSession = Pick<SessionKeeper, 'send' | 'monitor' | 'attempts'>
 
 /** Dependencies of a TimeoutPing. */
 interface TimeoutPingInit {
@@ -48,15 +47,10 @@ export class TimeoutPing implements TimeoutExplainer {
     this.#init = init
   }
 
-  /**
-   * Returns the cause of a timeout. If the monitor has had the full time for the ping and has not replied, it is reported
-   * to `SessionKeeper.stalled()`, which decides whether the client leaves it.
-   */
-  timedOut(facts: CallFacts, timeout: number): TimeoutCause | undefined {
+  /** Returns the cause of a timeout. */
+  timedOut(facts: CallFacts): TimeoutCause | undefined {
     const { monitor, attempts } = this.#session
-    const cause = explainTimeout(facts, { monitor, attempts, pingResult: this.pingResult })
-    if (cause?.reason === 'stalled' && timeout >= 2 * PING_LEAD_MS) this.#session.stalled(PING_LEAD_MS)
-    return cause
+    return explainTimeout(facts, { monitor, attempts, pingResult: this.pingResult })
   }
 
   /** Result of the recent pings; undefined if they are inconclusive. A reply stays valid while a later ping is in flight. */

@@ -4,7 +4,7 @@ import type { Clock } from '@cephwire/messenger'
 import type { PendingRequest } from './request.js'
 
 /** Time before a request's deadline at which the monitor is pinged to diagnose the timeout. */
-export const PING_LEAD_MS = 1000
+const PING_LEAD_MS = 1000
 
 /** Returns the time from the start of a call to the ping that diagnoses its timeout. */
 export const pingDelay = (timeout: number): number => timeout - Math.min(PING_LEAD_MS, timeout / 2)

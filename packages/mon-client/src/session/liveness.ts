@@ -1,6 +1,6 @@
 /*
   Decides whether the client probes its monitor, sends it a change, or leaves it. It does no I/O and has no timer: events and the
-  time go in, and a verdict comes out. "Leaving a silent monitor" in ARCHITECTURE.md explains the four kinds of silence, and why a
+  time go in, and a verdict comes out. "Leaving a silent monitor" in ARCHITECTURE.md explains the three kinds of silence, and why a
   change, a request that modifies the cluster, is held back from a silent monitor and delays the failover once it has been sent.
 */
 import type { Complete } from '@cephwire/codec'
@@ -18,8 +18,6 @@ const HANG_TIMEOUT_MS = 15_000
 export type Silence =
   /** Nothing has arrived for the keepalive timeout. */
   | 'dead'
-  /** A request has timed out, and the monitor has not replied to a ping either. */
-  | 'stalled'
   /** The client is waiting and a keepalive has no ack: the process is stopped, or the network is partitioned. */
   | 'stopped'
   /** The messenger acks keepalives, but the monitor replies to nothing, for example because its disk hangs. */
@@ -35,6 +33,8 @@ export type Verdict =
 export interface SessionFacts {
   /** Clock time of the last bytes from the monitor. */
   readonly lastActivity: number
+  /** Whether those bytes are part of a message that is still arriving. */
+  readonly isReceiving: boolean
   /** Whether a call is waiting for a reply, a map or a ticket, or for a daemon whose replacement only a monitor can report. */
   readonly hasWaitingCalls: boolean
   /** Whether a pending request that changes something has been sent on this session. */
@@ -70,7 +70,6 @@ export class Liveness {
   #receiptKeepalive = 0
   /** Time of that ack, the read receipt; Infinity while it is missing. */
   #readReceiptAt = -Infinity
-  #isStalled = false
 
   constructor(keepalive: Complete<KeepaliveOptions>, now: number) {
     this.#keepalive = keepalive
@@ -98,7 +97,7 @@ export class Liveness {
   /** Returns whether the monitor has been silent, or owes an answer. `lastActivity` is the time of its last bytes. */
   isInDoubt(now: number, lastActivity: number): boolean {
     const isSilent = now >= Math.max(this.#lastActivity, lastActivity) + PROBE_DELAY_MS
-    return isSilent || this.#monmapProbes !== undefined || this.#isStalled
+    return isSilent || this.#monmapProbes !== undefined
   }
 
   /** Records that a message was sent, or that a call has begun to wait. */
@@ -120,7 +119,6 @@ export class Liveness {
     this.#lastActivity = now
     this.#lastMessage = now
     this.#monmapProbes = undefined
-    this.#isStalled = false
     if (this.#keepaliveProbeAt !== undefined) this.#due = Math.min(this.#due, now + PROBE_DELAY_MS)
   }
 
@@ -138,16 +136,16 @@ export class Liveness {
     this.#due = Math.min(this.#due, now)
   }
 
-  /** Records that a request has timed out, and that the monitor has not replied to a ping either. */
-  stalled(): void {
-    this.#isStalled = true
-  }
-
   /** Returns what to do now, and sets `due`. A verdict to leave is repeated for as long as it holds. */
   check(now: number, facts: SessionFacts): Verdict {
     const hasChange = facts.hasPendingChange || this.hasUnreadChange
     const mayLeaveEarly = facts.hasOtherMonitor && !hasChange
     this.#lastActivity = Math.max(this.#lastActivity, facts.lastActivity)
+    // On a slow link, a long reply can take minutes, and the replies to the probes wait behind it.
+    if (facts.isReceiving && facts.lastActivity > this.#lastMessage) {
+      this.#lastMessage = facts.lastActivity
+      this.#monmapProbes = undefined
+    }
     if (this.#lastActivity >= (this.#keepaliveProbeAt ?? Infinity)) this.#keepaliveProbeAt = undefined
     if (!facts.hasWaitingCalls && !this.#expectsActivity) this.#waitingSince = undefined
     else if (this.#waitingSince === undefined || !mayLeaveEarly) this.#waitingSince = now
@@ -159,7 +157,6 @@ export class Liveness {
       [this.#tickAt + this.#keepalive.interval, () => this.#tick(now)],
       [this.#nextKeepaliveProbeAt(facts), () => this.#probeByKeepalive(now)],
       [(this.#monmapProbes?.last ?? this.#lastMessage) + IDLE_PROBE_DELAY_MS, () => this.#probeByMonmap(now, facts)],
-      [mayLeaveEarly && this.#isStalled ? now : Infinity, leave('stalled')],
       [mayLeaveEarly ? (this.#keepaliveProbeAt ?? Infinity) + ACK_TIMEOUT_MS : Infinity, leave('stopped')],
       [facts.hasOtherMonitor ? this.#hungAt(hasChange) : Infinity, leave('hung')]
     ]

@@ -308,6 +308,6 @@ export async function exchange(
     }
     throw new MonSessionError(`${peer} closed the connection without replying`)
   })
-  await runOrDestroy(signal, connection, () => connection.close())
+  connection.destroy()
   return reply
 }

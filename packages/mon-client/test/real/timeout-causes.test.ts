@@ -107,7 +107,7 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    it('a request times out with reason stalled, and the client fails over, when the monitor stays connected but drops all requests', async () => {
+    it('a request times out with reason stalled when the monitor stays connected but drops all requests', async () => {
       const client = await open({ keepalive: { interval: 200, timeout: 1000 } })
       const monitor = inUse(client)
       await monitor.admin('config set', { var: 'ms_blackhole_client', val: ['true'] })
@@ -115,13 +115,10 @@ for (const release of releasesUnderTest()) {
         await expectExplained(client.command({ prefix: 'config-key set', key: 'x', val: 'y' }, { timeout: 2000 }), {
           reason: 'stalled',
           hint: new RegExp(
-            `^mon\\.${monitor.name} keeps the connection open but does not reply to a ping either: it hangs, or `
+            `^mon\\.${monitor.name} keeps the connection open but does not reply to a ping either: it hangs, `
           ),
           mayHaveExecuted: true
         })
-        // The client fails over to another monitor.
-        expect((await client.command('fsid', { timeout: 5000 })).code).to.equal(0)
-        expect(client.session!.monitor).not.to.equal(monitor.name)
       } finally {
         await monitor.admin('config set', { var: 'ms_blackhole_client', val: ['false'] })
       }

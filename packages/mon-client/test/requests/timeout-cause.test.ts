@@ -28,7 +28,7 @@ describe('explainTimeout()', () => {
     it('explainTimeout() reports "stalled" when the monitor does not reply to a ping', () => {
       expect(explain({}, pingResult({ status: undefined }))).to.deep.equal({
         reason: 'stalled',
-        hint: 'mon.a keeps the connection open but does not reply to a ping either: it hangs, or large packets are being dropped (check the MTU)'
+        hint: 'mon.a keeps the connection open but does not reply to a ping either: it hangs, the link is busy, or large packets are being dropped (check the MTU)'
       })
     })
 

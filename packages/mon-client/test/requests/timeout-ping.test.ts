@@ -21,7 +21,6 @@ class Harness {
   signal: AbortSignal | undefined
   readonly session = {
     send: () => this.hasSession && this.pings.push('ping') > 0,
-    stalled: () => undefined,
     monitor: undefined,
     attempts: []
   }

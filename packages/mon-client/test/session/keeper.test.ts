@@ -240,21 +240,15 @@ describe('SessionKeeper', () => {
     expect(connections[1]!.state).to.equal('closed')
   })
 
-  for (const [pending, state] of [
-    [0, 'closed'],
-    [1, 'ready']
-  ] as const) {
-    it(`SessionKeeper.close() with ${pending} pending requests ${pending === 0 ? 'does not wait' : 'waits'} for the monitor to confirm`, async () => {
+  for (const pending of [0, 1]) {
+    it(`SessionKeeper.close() with ${pending} pending requests does not wait for the monitor to confirm`, async () => {
       await keeper.open(never)
       const connection = connections[0]!
       // The monitor never confirms.
       connection.close = () => Promise.resolve()
       waiting = pending
-      const closed = keeper.close()
-      await clock.advance(0)
-      expect(connection.state).to.equal(state)
-      connection.destroy()
-      await closed
+      await keeper.close()
+      expect(connection.state).to.equal('closed')
     })
   }
 

@@ -149,10 +149,11 @@ describe('Changes on a path that stalls', () => {
     expect(client.session!.monitor).not.to.equal(first)
   })
 
-  it('the client leaves a hung monitor when a read times out and the ping has no reply either', async () => {
+  it('a read at a hung monitor times out as stalled, and the client leaves that monitor after 35 s', async () => {
     world.cluster.monitor(first).faults.set({ delay: 300_000 })
     const error = await run(rejection(client.command({ prefix: 'fsid' }, { timeout: 3000 }), MonTimeoutError))
     expect(error.reason).to.equal('stalled')
+    await world.clock.advance(33_000)
     await run(client.command({ prefix: 'fsid' }, { timeout: 3000 }))
     expect(client.session!.monitor).not.to.equal(first)
   })

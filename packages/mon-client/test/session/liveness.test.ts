@@ -8,6 +8,7 @@ class Session {
   readonly liveness: Liveness
   readonly facts: { -readonly [Fact in keyof SessionFacts]: SessionFacts[Fact] } = {
     lastActivity: 0,
+    isReceiving: false,
     hasWaitingCalls: false,
     hasPendingChange: false,
     hasHeldChange: false,
@@ -61,24 +62,18 @@ class Session {
   }
 }
 
-describe('The four kinds of silence', () => {
-  /** Plays each silence from time 0. A read times out after 5 s, and a change after 10 s. */
+describe('The three kinds of silence', () => {
+  /** Plays each silence from time 0. */
   const silences: Readonly<Record<Silence, (session: Session) => void>> = {
     dead: () => undefined,
     stopped: session => session.send('read'),
-    hung: session => (session.answers = ['keepalive']),
-    stalled(session) {
-      session.answers = ['keepalive']
-      session.send('read').runUntil(5000).liveness.stalled()
-      if (session.check().facts.hasPendingChange) session.runUntil(10_000).abandon()
-    }
+    hung: session => (session.answers = ['keepalive'])
   }
 
   for (const { silence, after, withChange } of [
     { silence: 'stopped', after: 1500, withChange: { silence: 'dead', after: 40_000 } },
     { silence: 'dead', after: 30_000, withChange: { silence: 'dead', after: 40_000 } },
-    { silence: 'hung', after: 35_000, withChange: { silence: 'hung', after: 35_000 } },
-    { silence: 'stalled', after: 5000, withChange: { silence: 'stalled', after: 10_000 } }
+    { silence: 'hung', after: 35_000, withChange: { silence: 'hung', after: 35_000 } }
   ] as const) {
     it(`a ${silence} monitor is left after ${after} ms`, () => {
       const session = new Session()
@@ -139,16 +134,13 @@ describe('Liveness', () => {
     expect(liveness.isInDoubt(750, 0)).to.equal(false)
   })
 
-  it('a monitor that acks keepalives is in doubt while an MMonGetMap or a ping has no reply', () => {
+  it('a monitor that acks keepalives is in doubt while an MMonGetMap has no reply', () => {
     const hung = new Session()
     hung.answers = ['keepalive']
-    const stalled = new Session()
-    stalled.liveness.stalled()
-    for (const { liveness, now } of [hung.runUntil(20_000), stalled]) {
-      expect(liveness.isInDoubt(now, 0)).to.equal(true)
-      liveness.received(now)
-      expect(liveness.isInDoubt(now, 0)).to.equal(false)
-    }
+    const { liveness, now } = hung.runUntil(20_000)
+    expect(liveness.isInDoubt(now, 0)).to.equal(true)
+    liveness.received(now)
+    expect(liveness.isInDoubt(now, 0)).to.equal(false)
   })
 
   it('a held change has the monitor probed at once, and left after 750 ms', () => {
@@ -177,12 +169,12 @@ describe('Liveness', () => {
     expect(session.liveness.hasUnreadChange).to.equal(false)
   })
 
-  it('a message withdraws the report of a stalled monitor', () => {
-    const session = new Session().send('change')
-    session.answers = ['keepalive']
-    session.liveness.stalled()
-    session.liveness.received(0)
-    expect(session.abandon().runUntil(5000).leaves).to.equal(undefined)
+  it('a monitor is kept while its message is arriving, and is left once the bytes stop', () => {
+    const session = new Session().send('read')
+    session.facts.isReceiving = true
+    for (let time = 500; time <= 100_000; time += 500) session.runUntil(time).facts.lastActivity = time
+    expect(session.leaves).to.equal(undefined)
+    expect(session.runUntil(200_000)).to.include({ leaves: 'stopped', now: 101_500 })
   })
 
   it('a keepalive timeout of 0 never declares the monitor dead', () => {
