@@ -30,7 +30,8 @@ export interface RadosOptions extends MonClientOptions, Optional<ThrottleLimits>
   /** Default timeout of a call in milliseconds; 0 for no limit. Default: rados_osd_op_timeout, or else 30 000. */
   readonly timeout?: number | undefined
   /**
-   * Makes ops wait out a stall, as a mount does: a full or paused pool, or an inactive PG. Called several times a second
+   * Makes ops wait out a stall, as a mount does: a full or paused pool, an inactive PG, or a reply that is 20 s late while at
+   * least 1 MiB is in flight, as on a slow link. Called several times a second
    * while the stall lasts, and must not throw. As long as it returns true, the default timeout does not run. A `timeout` or a
    * rados_osd_op_timeout that is set still applies.
    */

@@ -24,6 +24,12 @@ const calls = Object.entries<(striper: Striper, pool: Pool) => Promise<unknown>>
 describe('Rados#destroy() during a long call', () => {
   const s = useSimulation()
 
+  /** Removes the lock of a destroyed client, which would take minutes to expire. */
+  async function breakLocks(): Promise<void> {
+    const lock = ['s.0000000000000000', 'striper.lock'] as const
+    for (const locker of (await s.pool.listLockers(...lock)).lockers) await s.pool.breakLock(...lock, locker)
+  }
+
   for (const [name, start] of calls) {
     it(`destroy() stops ${name}, whose error says whether it may have changed anything`, async () => {
       const observer = new Striper(s.pool, { objectSize: OBJECT_BYTES })
@@ -34,9 +40,8 @@ describe('Rados#destroy() during a long call', () => {
         const call = {
           start: () => start(new Striper(pool), pool),
           destroy: () => rados.destroy(),
-          observe: () => Promise.all([observer.read('s', 'utf8'), s.pool.read('a', 'utf8')]),
-          // The lock of the destroyed client expires meanwhile.
-          settle: () => systemClock.sleep(31_000)
+          observe: () => breakLocks().then(() => Promise.all([observer.read('s', 'utf8'), s.pool.read('a', 'utf8')])),
+          settle: () => systemClock.sleep(1000)
         }
         await s.time.run(expectStoppedByDestroy(call, steps))
       }

@@ -4,7 +4,7 @@ import { copyBuffer, systemClock } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, OsdOpCode, OsdOpFlag } from '@cephwire/messages/internal/osd-ops'
 import { ConnectionFaultError } from '@cephwire/messenger'
 import { errorForResult, RadosOutcomeUnknownError, RadosTimeoutError, withMayHaveExecuted } from '../errors.js'
-import { EMPTY } from '../steps/step.js'
+import { EMPTY, inputBytes } from '../steps/step.js'
 import { nextTid } from './ids.js'
 import type { MOSDOpReply } from '@cephwire/messages'
 import type { OutgoingMessage } from '@cephwire/messenger'
@@ -113,6 +113,8 @@ export class Op implements SessionOp, Timed {
   isOvertaken = false
   /** Removes the op from the throttle's queue; undefined if the op did not have to wait. */
   dequeue: (() => void) | undefined
+  /** Time at which the op was submitted, on the system clock. */
+  readonly submittedAt = systemClock.now()
   deadline: number
   extension = 0
   /** Bytes that the op takes from the throttle: its input and the lengths of its reads, as in `Objecter::calc_op_budget()`. */
@@ -123,7 +125,7 @@ export class Op implements SessionOp, Timed {
   readonly reject: (error: unknown) => void
 
   constructor(request: Request, budget: number, resolve: Op['resolve'], reject: Op['reject']) {
-    const { timeout, since = systemClock.now() } = request
+    const { timeout, since = this.submittedAt } = request
     this.request = request
     this.signal = request.survivesAbort === 'all' ? undefined : request.signal
     this.deadline = timeout > 0 ? since + timeout : Infinity
@@ -222,8 +224,24 @@ const UNSENT = 'so this op was not sent: limit the number of concurrent calls, o
 export const causeBehind = (earlier: TimeoutCause): TimeoutCause =>
   earlier.reason === 'slow' ? { ...earlier, hint: `earlier ops are still in flight, ${UNSENT}` } : earlier
 
+/** Number of bytes in flight from which they can explain a missing reply. Fewer take 4 s at 2 Mbit/s. */
+const BULK_BYTES = 1024 * 1024
+
+/**
+ * Returns the diagnosis of an op on a connected OSD while much data is in flight, and otherwise undefined. Bytes in the buffers of the
+ * kernel or of a tunnel look like an OSD that does not reply, so the client cannot tell the two causes apart.
+ */
+export function bulkCauseOf({ target, session, throttle }: Op): TimeoutCause | undefined {
+  if (session?.isConnected !== true || throttle === undefined || throttle.bytes < BULK_BYTES) return undefined
+  const { osd, pg } = target!
+  const size = `${Math.round(throttle.bytes / 2 ** 20)} MiB`
+  const hint = `osd.${osd} has not replied, with ${size} in flight: the link is slow, or the OSD is stuck`
+  return { reason: 'slow', pg: formatPgId(pg), osds: [osd], hint }
+}
+
 /** Diagnoses why an op has not received a reply, for its RadosTimeoutError. */
-export function timeoutCauseOf({ state, timeoutCause, target, session, attempts }: Op): TimeoutCause {
+export function timeoutCauseOf(op: Op): TimeoutCause {
+  const { state, timeoutCause, target, session, attempts } = op
   if (timeoutCause !== undefined) return timeoutCause
   if (target === undefined || session === undefined) {
     const hint =
@@ -242,9 +260,27 @@ export function timeoutCauseOf({ state, timeoutCause, target, session, attempts 
   if (state === 'backoff') {
     return { reason: 'backoff', ...location, hint: `${name} has sent a backoff, and may be recovering the object` }
   }
-  if (state !== 'queued') return { reason: 'slow', ...location, hint: `${name} has not replied` }
+  if (state !== 'queued') {
+    const bulk = bulkCauseOf(op)
+    const hint = bulk === undefined ? `${name} has not replied` : `${bulk.hint}; on a slow link, raise the timeout`
+    return { reason: 'slow', ...location, hint }
+  }
   const busy = `${name} is still busy with earlier ops`
   return { reason: 'slow', ...location, hint: attempts === 0 ? `${busy}, ${UNSENT}` : busy }
+}
+
+/** Size of the writes on one connection from which a keepalive may have to wait behind them. */
+const LARGE_WRITE_BYTES = 128 * 1024
+/** Number of bytes that a link of about 1 Mbit/s carries within the default keepalive timeout. */
+const BYTES_PER_KEEPALIVE_TIMEOUT = 4 * 1024 * 1024
+
+/**
+ * Returns the factor by which the keepalive timeout of a connection with these ops is extended. A keepalive waits behind the writes
+ * that have been sent, and those share the link with all other ops in flight.
+ */
+export function keepaliveFactor(ops: readonly Op[], peakBytesInFlight: number): number {
+  const steps = ops.flatMap(op => (op.state === 'sent' ? op.steps : []))
+  return inputBytes(steps) < LARGE_WRITE_BYTES ? 1 : 1 + peakBytesInFlight / BYTES_PER_KEEPALIVE_TIMEOUT
 }
 
 /** Returns the location of an op that has a target. */

@@ -1,6 +1,7 @@
 import { formatEntityAddrvec } from '@cephwire/codec'
 import { createSystemClock, setTimer } from '@cephwire/internal'
 import { OsdState } from '@cephwire/maps'
+import { connectToOsd } from '@cephwire/mon-client/internal'
 import { OsdSession } from './osd-session.js'
 import type { OsdMap } from '@cephwire/maps'
 import type { Connection } from '@cephwire/messenger'
@@ -25,6 +26,8 @@ interface Entry<Op extends SessionOp> {
 interface SessionsHandler<Op extends SessionOp> extends SessionHandler<Op> {
   /** Returns whether a watch or a notify is registered through the session. */
   readonly hasLingerOps: (session: OsdSession<Op>) => boolean
+  /** Returns the current factor for the keepalive timeout of the session's connection. */
+  readonly keepaliveFactor: (session: OsdSession<Op>) => number
 }
 
 /** The sessions of an objecter, one per OSD. A session ends when its OSD is down or has moved, or when it is idle. */
@@ -85,7 +88,15 @@ export class OsdSessions<Op extends SessionOp> {
   #dial(osd: number, signal: AbortSignal): Promise<Connection> {
     // The OSD may have moved, which only a live monitor can tell.
     this.#osdmap.checkMonitor()
-    return this.#mon.connectTo(`osd.${osd}`, { signal, timeout: 0, osdmap: this.#osdmap.newest, background: true })
+    const { session } = this.#entries.get(osd)!
+    const keepaliveFactor = (): number => this.#host.keepaliveFactor(session)
+    return connectToOsd(this.#mon, osd, {
+      signal,
+      timeout: 0,
+      osdmap: this.#osdmap.newest,
+      background: true,
+      keepaliveFactor
+    })
   }
 
   #scheduleIdleCheck(): void {

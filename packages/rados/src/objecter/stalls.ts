@@ -3,15 +3,19 @@
 
   A stall has a known cause, which the cluster or its operator will end. It also delays the ops that are throttled or held
   behind the stalled one, so it suspends the default timeouts of all ops that have a listener.
+
+  A bulk transfer over a slow link counts as a stall too, because it has more data in flight than the link carries within a timeout.
 */
 import { HELD } from './held-ops.js'
-import { timeoutCauseOf } from './op.js'
-import type { TimeoutReason } from '../errors.js'
+import { bulkCauseOf, timeoutCauseOf } from './op.js'
+import type { TimeoutCause, TimeoutReason } from '../errors.js'
 import type { Op } from './op.js'
 
 const STALLS: readonly TimeoutReason[] = ['pool-full', 'paused', 'no-primary', 'backoff']
 /** Duration in milliseconds below which a stall is not reported, such as the peering after an OSD has restarted. */
 const MIN_STALL_MS = 1000
+/** Age in milliseconds from which an op of a bulk transfer is stalled. It is below the default timeout. */
+const SLOW_OP_MS = 20_000
 
 /** Reports stalls, and postpones the deadlines of the ops that wait them out. */
 export class Stalls {
@@ -24,9 +28,14 @@ export class Stalls {
     const ops = [...inFlight].filter(({ request }) => request.onStall !== undefined)
     const stalled = ops.find(isStalled)
     this.#startedAt = stalled === undefined ? Infinity : Math.min(this.#startedAt, now)
-    if (now - this.#startedAt >= MIN_STALL_MS && stalled!.request.onStall!(timeoutCauseOf(stalled!)))
-      this.waitedAt = now
+    const slow = ops.find(op => now - op.submittedAt >= SLOW_OP_MS && bulkCauseOf(op) !== undefined)
+    if (now - this.#startedAt >= MIN_STALL_MS) this.#report(stalled!, timeoutCauseOf(stalled!), now)
+    else if (slow !== undefined) this.#report(slow, bulkCauseOf(slow)!, now)
     for (const op of ops) op.deadline = Math.max(op.deadline, this.waitedAt + op.request.timeout)
+  }
+
+  #report({ request }: Op, cause: TimeoutCause, now: number): void {
+    if (request.onStall!(cause)) this.waitedAt = now
   }
 }
 

@@ -17,6 +17,11 @@ import type { Header } from './format.js'
 
 /** Maximum size of a single striper read in bytes. */
 const MAX_READ_BYTES = 256 * 1024 * 1024
+/**
+ * Duration of the lock in milliseconds. On a slow link, its renewals wait behind the call's own data for minutes. The lock of
+ * libradosstriper never expires.
+ */
+const LOCK_DURATION_MS = 300_000
 /** Time in milliseconds that a call waits for the release of its lock. */
 const UNLOCK_TIMEOUT_MS = 5000
 
@@ -55,7 +60,9 @@ export class LockedObject {
     this.#stopListening = onAbort(this.#signal, () => this.#stop.abort(this.#signal!.reason))
     const kind = access === 'exclusive' ? {} : { shared: true, tag: SHARED_TAG }
     // A full pool must not block reads and removals. The request has no signal, because unlock() needs its result.
-    const taking = this.#pool.with({ full: 'try' }).lock(this.#first, LOCK, { ...kind, mustExist: true, timeout })
+    const taking = this.#pool
+      .with({ full: 'try' })
+      .lock(this.#first, LOCK, { ...kind, mustExist: true, duration: LOCK_DURATION_MS, timeout })
     // A snapshot cannot be locked, and does not change.
     this.#lock = access === 'read' ? ignoreErrno('EROFS', taking) : taking
     const lock = await raceSignal(this.#lock, signal)

@@ -1,0 +1,103 @@
+import { systemClock } from '@cephwire/internal'
+import { createMemoryNetwork } from '@cephwire/messenger/testing'
+import { connect, RadosTimeoutError, Striper } from '@cephwire/rados'
+import { createTestMonitor } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
+import { narrow } from '@cephwire/testing/narrow-link'
+import { useSimulatedTime } from '@cephwire/testing/time'
+import { expect } from 'chai'
+import type { Transport } from '@cephwire/messenger'
+import type { MemoryNetwork } from '@cephwire/messenger/testing'
+import type { Pool, Rados, RadosOptions, TimeoutCause } from '@cephwire/rados'
+import type { TestCluster } from '@cephwire/test-monitor'
+
+const MiB = 1024 * 1024
+
+describe('A client on a narrow link', () => {
+  const time = useSimulatedTime()
+  let network: MemoryNetwork
+  let cluster: TestCluster
+  let rados: Rados
+  /** Causes that were passed to `onStall`. */
+  let stalls: TimeoutCause[]
+  const onStall = (cause: TimeoutCause): boolean => stalls.push(cause) > 0
+
+  /** Connects to a new cluster. Each connection carries 2 Mbit/s, unless the test gives its share of the link. */
+  async function start(options: RadosOptions = {}, bytesPerSecond = 250_000): Promise<Pool> {
+    stalls = []
+    network = createMemoryNetwork({ clock: systemClock, random: () => 0.5, latency: [1, 1] })
+    const slow = (transport: Transport): Transport => narrow(transport, bytesPerSecond, systemClock)
+    const listen: MemoryNetwork['listen'] = (at, serve) => network.listen(at, transport => serve(slow(transport)))
+    const dial: MemoryNetwork['dial'] = (addr, options) => network.dial(addr, options).then(slow)
+    cluster = await createTestMonitor({ osds: 1, listen })
+    cluster.state.osdmap.addPool('data', { size: 1, pgNum: 1 })
+    const access = { monHost: cluster.monHost, key: cluster.adminKey, dial }
+    rados = await connect({ ...access, ...options })
+    const pool = await rados.openPool('data')
+    await pool.writeFull('small', 'x')
+    return pool
+  }
+
+  afterEach(async () => {
+    network.heal()
+    await time.run(rados.destroy())
+    await time.run(cluster.destroy())
+  })
+
+  it('with onStall, a large write and a large read outlast the default timeout on their first connection', async () => {
+    const pool = await time.run(start({ onStall }, 20_000))
+    const { connections } = cluster.osd(0)
+    const data = Buffer.alloc(4 * MiB, 1)
+    expect(await time.measure(pool.writeFull('large', data))).to.be.above(200_000)
+    expect((await time.run(pool.read('large'))).equals(data)).to.equal(true)
+    expect(cluster.osd(0).connections).to.have.ordered.members([...connections])
+    expect(stalls[0]).to.include({
+      reason: 'slow',
+      hint: 'osd.0 has not replied, with 4 MiB in flight: the link is slow, or the OSD is stuck'
+    })
+  })
+
+  it('without onStall, a large write times out, and its error says what to set', async () => {
+    const pool = await time.run(start())
+    const error = await time.run(rejection(pool.writeFull('large', Buffer.alloc(8 * MiB)), RadosTimeoutError))
+    expect(error.hint).to.match(/the link is slow, or the OSD is stuck; on a slow link, raise the timeout$/)
+  })
+
+  it('a timeout that the user has given ends a large write in spite of onStall', async () => {
+    const pool = await time.run(start({ onStall }))
+    const writing = rejection(pool.writeFull('large', Buffer.alloc(8 * MiB), { timeout: 25_000 }), RadosTimeoutError)
+    expect(await time.measure(writing)).to.be.within(25_000, 25_200)
+  })
+
+  it('with onStall, a small op on an OSD that does not reply times out after 30 s', async () => {
+    const pool = await time.run(start({ onStall }))
+    cluster.osd(0).faults = { silent: true }
+    expect(await time.measure(rejection(pool.read('small'), RadosTimeoutError))).to.be.within(30_000, 30_200)
+    expect(stalls).to.deep.equal([])
+  })
+
+  for (const [size, seconds] of [
+    [4096, 30],
+    [4 * MiB, 60]
+  ] as const) {
+    it(`a dead connection with a write of ${size} bytes is given up after about ${seconds} s`, async () => {
+      const pool = await time.run(start())
+      network.fault('partition', { to: cluster.osd(0).addr })
+      const limit = seconds * 1000
+      const stop = new AbortController()
+      const pending = rejection(pool.writeFull('a', Buffer.alloc(size), { timeout: 0, signal: stop.signal }))
+      const reasonAfter = (timeout: number): Promise<string> =>
+        rejection(pool.stat('a', { timeout }), RadosTimeoutError).then(({ reason }) => reason)
+      const reasons = await time.run(Promise.all([reasonAfter(limit - 1000), reasonAfter(limit + 11_000)]))
+      stop.abort()
+      await pending
+      expect(reasons).to.deep.equal(['slow', 'unreachable'])
+    })
+  }
+
+  it('a read of a striped object keeps its lock, although the renewals wait behind its data', async () => {
+    const striper = new Striper(await time.run(start({ onStall }, 40_000)))
+    await time.run(striper.writeFull('large', Buffer.alloc(2 * MiB, 1)))
+    expect(await time.run(striper.read('large'))).to.have.length(2 * MiB)
+  })
+})
