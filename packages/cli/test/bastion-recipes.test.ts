@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { connect } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { programsOf, runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
@@ -41,12 +42,12 @@ const server = createServer(socket => {
 describe('the programs of docs/bastion.md', function () {
   this.timeout(120_000)
   const file = temporaryDirectory()
-  const [socks, ssh, relay, webSocket] = programs
+  const [socks, ssh, relay, webSocket, slowLink] = programs
   let cluster: TestCluster
   let conf: string
 
   before(async () => {
-    cluster = await createTestMonitor()
+    cluster = await createTestMonitor({ osds: 1 })
     conf = await cluster.writeConf(dirname(file('ceph.conf')))
   })
   after(() => cluster.destroy())
@@ -79,7 +80,16 @@ describe('the programs of docs/bastion.md', function () {
   }
 
   it('every program in docs/bastion.md has a test', () => {
-    expect(programs).to.have.length(4)
+    expect(programs).to.have.length(5)
+  })
+
+  it('the example for a slow link in docs/bastion.md uploads a file', async () => {
+    cluster.state.osdmap.addPool('data')
+    const env = { CEPH_CONF: conf, POOL: 'data', FILE: file('backup', 'content') }
+    expect(await runProgram(slowLink!, { env }).ended).to.include({ code: 0, stderr: '' })
+    const rados = await connect({ conf })
+    const stored = await (await rados.openPool('data')).read('backup', 'utf8').finally(() => rados.close())
+    expect(stored).to.equal('content')
   })
 
   it('the SOCKS5 example in docs/bastion.md connects through the proxy', async () => {

@@ -223,7 +223,10 @@ export class FileHandle extends EventEmitter implements AsyncDisposable {
     })
   }
 
-  /** Writes data at the current position. It does not truncate the file. After an error, the position is after the stored data. */
+  /**
+   * Writes data at the current position. It does not truncate the file. After an error, the position is after the last chunk that was
+   * stored. Chunks are stored in any order, so there can be gaps below it, and below the size of the file.
+   */
   writeFile(data: FileData, options?: WriteDataOptions | BufferEncoding | null): Promise<void> {
     return this.#writeFile('writeFile', data, options)
   }

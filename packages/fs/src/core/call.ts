@@ -13,8 +13,8 @@ export interface CallOptions {
   /** Aborts the call, which rejects with the signal's reason. A change that was sent may still be executed. */
   readonly signal?: AbortSignal | undefined
   /**
-   * Milliseconds that the call waits for each reply of the cluster; 0 for no limit. A call that makes progress, such
-   * as the copy of a large file, does not time out. Default: the `timeout` of `connect()`.
+   * Milliseconds that the call waits for each reply of the cluster; 0 for no limit. It does not limit the whole of a large
+   * read, write or copy. But several chunks are in flight at once, so on a slow link it has to cover all of them. Default: the `timeout` of `connect()`.
    */
   readonly timeout?: number | undefined
 }

@@ -57,7 +57,7 @@ describeWithTestbed(testbed => {
     })
 
     for (const how of ['fails', 'is aborted']) {
-      it(`a download with handle.writeFile() that ${how} can be resumed from the size of the file`, async () => {
+      it(`a download with handle.writeFile() that ${how} counts its chunk in flight in the size of the file`, async () => {
         const { fs, dir } = await testbed.begin()
         const handle = await fs.open(`${dir}/f`, 'w')
         const stop = new AbortController()
