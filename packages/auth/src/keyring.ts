@@ -52,9 +52,11 @@ export class Keyring {
   /**
    * Parses a keyring. Pass a Uint8Array to keep the keys out of strings; the caller is responsible for zeroing it.
    *
+   * @param options a number is ignored, so that `texts.map(Keyring.parse)` works
    * @throws KeyringError with the file and line. The error never quotes the keyring's content
    */
-  static parse(text: string | Uint8Array, options: KeyringOptions = {}): Keyring {
+  static parse(text: string | Uint8Array, options: KeyringOptions | number = {}): Keyring {
+    if (typeof options === 'number') options = {}
     checkOptions(options, { file: 'string' }, 'Keyring.parse')
     const { file } = options
     const owned = typeof text === 'string' ? new TextEncoder().encode(text) : undefined

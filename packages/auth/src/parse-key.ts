@@ -10,10 +10,11 @@ import type { KeyringErrorOptions } from './errors.js'
  * Parses a base64 key, as found after `key =` in a keyring, in `--key` or in a keyfile. Ignores surrounding whitespace
  * and trailing bytes after the encoded key.
  *
- * @param location file and line to report in errors
+ * @param options file and line to report in errors. A number is ignored, so that `texts.map(parseKey)` works
  * @throws KeyringError with the reason. The error never quotes the input
  */
-export function parseKey(text: string | Uint8Array, location: KeyringErrorOptions = {}): CryptoKey {
+export function parseKey(text: string | Uint8Array, options: KeyringErrorOptions | number = {}): CryptoKey {
+  const location = typeof options === 'number' ? {} : options
   checkOptions(location, { file: 'string', line: 'size', missingEntity: 'string', cause: 'any' }, 'parseKey')
   const digits = trim(typeof text === 'string' ? new TextEncoder().encode(text) : text)
   const invalid = (message: string): KeyringError => new KeyringError(message, { ...location, reason: 'invalid-key' })

@@ -226,3 +226,11 @@ describe('a keyring that ceph-authtool has rewritten', () => {
     expect(keyring.entities().map(entity => keyring.get(entity) !== undefined)).to.deep.equal([false, true])
   })
 })
+
+describe('parsers as callbacks', () => {
+  it('Keyring.parse() and parseKey() can be the callback of map()', () => {
+    // oxlint-disable-next-line typescript/unbound-method -- parse() does not use `this`
+    expect([TENTACLE].map(Keyring.parse)[0]).to.be.instanceOf(Keyring)
+    expect([/key = (\S+)/.exec(TENTACLE)![1]!].map(parseKey)[0]!.typeName).to.equal('aes256k')
+  })
+})

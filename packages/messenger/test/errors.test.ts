@@ -25,6 +25,10 @@ describe('formatFrameRecord()', () => {
     )
   })
 
+  it('formatFrameRecord() can be the callback of map()', () => {
+    expect([message].map(formatFrameRecord)).to.deep.equal([formatFrameRecord(message)])
+  })
+
   it('formatFrameRecord() prints a control frame by its tag name', () => {
     const hello: FrameRecord = { direction: 'in', at: 0, tag: 1, name: 'HELLO', lengths: [36] }
     expect(formatFrameRecord(hello)).to.equal('0.0 ms < HELLO [36]')

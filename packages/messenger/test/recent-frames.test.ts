@@ -9,7 +9,7 @@ import { attack, checkErrorText, nextMessage, readySession } from './support/att
 import { ascii, pattern } from './support/bytes.js'
 import { attackV1, messageBytes, pack, sessionV1 } from './support/scripted-server-v1.js'
 
-const printed = (frames: readonly FrameRecord[]): string[] => frames.map(frame => formatFrameRecord(frame))
+const printed = (frames: readonly FrameRecord[]): string[] => frames.map(formatFrameRecord)
 
 const handshake = [
   '0.0 ms > BANNER [26]',

@@ -164,7 +164,9 @@ const ADDR_PATTERN =
  * @param defaultType Type of an address without a `v1:`, `v2:` or `any:` prefix. Default: `any`.
  * @throws CodecError if the text is not an address. Host names are not resolved.
  */
-export function parseEntityAddr(text: string, defaultType: EntityAddrType = 'any'): EntityAddr {
+export function parseEntityAddr(text: string, defaultType: EntityAddrType | number = 'any'): EntityAddr {
+  // As the callback of an array method, this function gets the index.
+  if (typeof defaultType === 'number') defaultType = 'any'
   if (text === '-') return BLANK_ADDR
   const match = ADDR_PATTERN.exec(text)
   const host = match === null ? '' : (match[2] ?? match[3] ?? match[4] ?? '')

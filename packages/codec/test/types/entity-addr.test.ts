@@ -195,3 +195,9 @@ describe('entity_addr_t', () => {
     }
   })
 })
+
+describe('parseEntityAddr() as a callback', () => {
+  it('parseEntityAddr() does not take the index of map() for the default type', () => {
+    expect(['10.0.0.1:6789'].map(parseEntityAddr)[0]!.type).to.equal('any')
+  })
+})
