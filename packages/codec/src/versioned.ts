@@ -13,8 +13,8 @@
     u32 struct_len         if struct_v >= lenv
     … to the end of the enclosing struct where there is no length
 
-  DECODE_START_LEGACY_COMPAT_LEN_16
-    as above, but struct_v was a u16 before compatv, so its high byte is skipped
+  DECODE_START_LEGACY_COMPAT_LEN_16 and _32
+    as above, but struct_v was a u16 or a u32 before compatv, so its high bytes are skipped
 */
 import { IncompatibleVersionError } from './errors.js'
 import type { CodecErrorContext } from './errors.js'
@@ -29,8 +29,8 @@ export interface LegacyHeader {
   readonly compatV: number
   /** First struct_v whose header includes the length. */
   readonly lenV: number
-  /** Whether struct_v is a u16, rather than a u8, in the old versions whose header has no struct_compat. */
-  readonly wide?: boolean | undefined
+  /** Width of struct_v in the old versions whose header has no struct_compat: true for a u16, 32 for a u32. Default: a u8. */
+  readonly wide?: boolean | 32 | undefined
 }
 
 /** The Reader methods needed to decode a struct header. */
@@ -55,7 +55,7 @@ export function readStructV(r: HeaderSource, supported: number, { compatV, wide 
   if (structV >= compatV) {
     const structCompat = r.u8()
     if (structCompat > supported) throw new IncompatibleVersionError(structV, structCompat, supported, r.errorContext())
-  } else if (wide) r.skip(1)
+  } else if (wide) r.skip(wide === 32 ? 3 : 1)
   return structV
 }
 
@@ -71,7 +71,7 @@ export function writeVersionedLegacy(
 ): void {
   w.u8(structV)
   if (structV >= compatV) w.u8(structCompat)
-  else if (wide) w.u8(0)
+  else if (wide) w.zeros(wide === 32 ? 3 : 1)
   if (structV >= lenV) w.nested(encode)
   else encode(w)
 }

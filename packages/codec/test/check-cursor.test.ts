@@ -20,6 +20,8 @@ const codecs = Object.entries<unknown>({
   versioned: struct.versioned(HEAD, fields),
   record: struct.record(fields),
   list: struct.list(u32),
+  array: struct.array(u32, 1),
+  fixedBytes: struct.fixedBytes(4),
   set: struct.set(u32),
   map: struct.map(u32, string),
   hashSet: struct.hashSet(u32),

@@ -8,9 +8,9 @@ describeExamples(
       { fsid: '01234567-89ab-cdef-0123-456789abcdef', name: 'rbd', bytes: new Map([[7, 4096n]]) }
     ],
     '04-a-codec-as-a-field.ts': [{ ports: [3300, 6789] }],
-    '05-enums-and-unions.ts': [{ originalName: 'mon', originalType: 'user' }],
-    '06-adapt-a-wire-type.ts': ['1970-01-02T00:00:00.000Z', '644', 'aabb', 0],
-    '08-check-a-declaration.ts': [
+    '06-enums-and-unions.ts': [{ originalName: 'mon', originalType: 'user' }],
+    '07-adapt-a-wire-type.ts': ['1970-01-02T00:00:00.000Z', '644', 'aabb', 0],
+    '09-check-a-declaration.ts': [
       0,
       6,
       'name',
@@ -21,8 +21,16 @@ describeExamples(
       '4 bytes left over in a struct of a known version at offset 17',
       '01000000'
     ],
-    '07-diagnose-invalid-input.ts': ['entity_addr_t of unknown type at offset 51 ([1])', 'ERR_CEPH_CODEC', 51, ['[1]']],
-    '09-a-packed-struct-and-its-crc.node.ts': [{ tag: 17, flags: 0, tid: 1n, crc: 266326174 }],
+    '08-diagnose-invalid-input.ts': ['entity_addr_t of unknown type at offset 51 ([1])', 'ERR_CEPH_CODEC', 51, ['[1]']],
+    '10-a-packed-struct-and-its-crc.node.ts': [{ tag: 17, flags: 0, tid: 1n, crc: 266326174 }],
+    '05-a-field-that-depends-on-another.ts': [
+      { op: 10, count: 2, shards: [4, 7], returnCode: -2 },
+      '02010700000001000000020407',
+      [
+        { flags: 0, crc: 0 },
+        { flags: 1, crc: 7 }
+      ]
+    ],
     '02-a-wire-table.ts': [
       4096n,
       '{"fsid":"01234567-89ab-cdef-0123-456789abcdef","name":"rbd","pg_bytes":{"7":4096},"pg_temp":[{"pg":"1.1f","osds":[2,0]}]}',

@@ -28,6 +28,8 @@ describe('memory use of structs', () => {
       compiled.push(version)
       return undefined
     })
+    // The declaration has validated the keys of each version.
+    compiled.length = 0
     for (let version = 0; version < 1000; version++) {
       expect(table.decode(new Reader(Uint8Array.of(7)), version)).to.deep.equal({ a: 7 })
     }

@@ -1,12 +1,16 @@
 import { decode, explain, fromHex } from '@cephwire/codec'
 import { packed } from '@cephwire/codec/packed'
 import {
+  array,
   blob,
+  fixedBytes,
   openEnumeration,
   list,
   map,
   optional,
   record,
+  rest,
+  sameAs,
   set,
   since,
   u32,
@@ -41,6 +45,12 @@ describe('invalid declarations', () => {
     [() => openEnumeration(u32, untyped(['a'])), 'The members of an enum must map names to integers'],
     [() => union(u32, {}), 'The tag of a union must be an openEnumeration()'],
     [() => union(openEnumeration(u32, { a: 0 }), { a: untyped({}) }), 'The variant "a" must be a wire type'],
+    [() => list(union(openEnumeration(u32, { a: 0 }), { a: rest })), 'The element of a list ends with rest'],
+    [() => versioned(head, { a: u32, b: since(1, u32, sameAs('typo')) }), `The field "b" has sameAs('typo')`],
+    [() => versioned(head, { a: since(1, u32, sameAs('b')), b: u32 }), 'no preceding field has that name'],
+    [() => versioned(untyped({ ...head, compatv: 1 }), {}), 'Unknown option "compatv"'],
+    [() => array(u32, -1), 'The length of array() must be'],
+    [() => fixedBytes(untyped(4n)), 'The length of fixedBytes() must be'],
     [() => packed({ a: untyped(u32) }), 'The field types of a packed struct are strings']
   ]
 

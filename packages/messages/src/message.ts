@@ -51,7 +51,7 @@ export function message<Name extends MessageName, F extends Fields>(
   fields: F,
   { head = 1, compat = 1, irregular }: MessageVersions = {}
 ): MessageCodec<FieldsValue<F>, Name> {
-  const table = new Table(fields, irregular)
+  const table = new Table(fields, irregular, { v: head })
   return {
     type: MessageType[name.slice(1) as keyof typeof MessageType],
     name,

@@ -24,8 +24,7 @@ import {
 import { hobjectCodec, NO_SNAP } from './hobject.js'
 import { eversionCodec, osdReqidCodec } from './op-ids.js'
 import { objectLocatorCodec } from './osd.js'
-import type { HObject } from './hobject.js'
-import type { Value, WireType } from '@cephwire/codec/struct'
+import type { Value } from '@cephwire/codec/struct'
 
 /** Input payload of CEPH_OSD_OP_SCRUBLS, which lists the inconsistencies that scrub found (`scrub_ls_arg_t`). */
 export const scrubLsInput = versioned(
@@ -104,13 +103,9 @@ const watchInfoCodec = versioned(
   { cookie: u64, timeoutSeconds: u32, addr: entityAddrCodec }
 )
 
-const legacySnaps = list(u64)
-/**
- * Returns the codec for the obsolete field of `object_info_t` whose type depends on the object. For a head object, the
- * field is a request ID. For a clone, it is a list of snapshot IDs.
- */
-const legacyOf = (soid: unknown): WireType<unknown> =>
-  ((soid as HObject).snap === NO_SNAP ? osdReqidCodec : legacySnaps) as WireType<unknown>
+// An obsolete field of `object_info_t` is a request ID for a head object, and a list of snapshot IDs for a clone.
+const legacyReqid = unused(osdReqidCodec)
+const legacySnaps = unused(list(u64))
 
 /** Codec for `object_manifest_t`. Decodes only the type and skips the redirect target or chunk map. */
 const manifestCodec = versioned({ v: 1, compat: 1 }, { type: u8 })
@@ -126,16 +121,8 @@ export const objectInfoCodec = versioned(
     lenV: 8,
     oldest: 13,
     irregular: () => ({
-      legacy: {
-        decode: (r, { soid }) => void legacyOf(soid).decode(r),
-        encode: (w, _, features, { soid }) => legacyOf(soid).encode(w, legacyOf(soid).zero, features)
-      },
-      manifest: {
-        decode: (r, { flags }) => ((flags as number) & HAS_MANIFEST ? manifestCodec.decode(r) : manifestCodec.zero),
-        encode(w, manifest, features, { flags }) {
-          if ((flags as number) & HAS_MANIFEST) manifestCodec.encode(w, manifest as { type: number }, features)
-        }
-      }
+      legacy: ({ soid }) => (soid.snap === NO_SNAP ? legacyReqid : legacySnaps),
+      manifest: ({ flags }) => (flags & HAS_MANIFEST) !== 0
     })
   },
   {
@@ -162,7 +149,7 @@ export const objectInfoCodec = versioned(
     expectedObjectSize: since(16, u64),
     expectedWriteSize: since(16, u64),
     allocHintFlags: since(16, u32),
-    manifest: { ...manifestCodec, min: 0 },
+    manifest: manifestCodec,
     /** In an erasure-coded pool, the versions of the shards that did not take part in the last write. */
     shardVersions: onlySince(18, map(s8, eversionCodec))
   }

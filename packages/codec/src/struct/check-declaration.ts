@@ -48,31 +48,51 @@ export function checkInner(outer: string, type: unknown, name = `The argument of
 export function checkBounded(name: string, type: { readonly traits?: Traits | undefined }): void {
   if (type.traits?.readsRest !== true) return
   throw new TypeError(
-    `${name} ends with rest or a union(), which can take all remaining bytes. ` +
+    `${name} ends with rest, which takes all remaining bytes. ` +
       'It must come last, or be inside a type with a length: nested(), versioned() or struct()'
   )
+}
+
+/** Validates the length of an `array()` or of `fixedBytes()`. */
+export function checkLength(outer: string, length: number): void {
+  if (Number.isInteger(length) && length >= 0) return
+  throw new RangeError(`The length of ${outer}() must be a number that is a non-negative integer`)
 }
 
 /**
  * Validates the fields of a struct declaration.
  *
- * @throws TypeError if a field name is an integer, a field is not a {@link WireType}, or a field follows `rest`.
+ * @throws TypeError if a field name is an integer, a field is not a {@link WireType}, a field follows `rest`, or
+ *   `sameAs()` names no preceding field.
  */
 export function checkFields(fields: Readonly<Record<string, object>>): void {
+  const keys = Object.keys(fields)
   let previous: string | undefined
-  for (const key in fields) {
+  for (const key of keys) {
     // JavaScript enumerates integer keys first, which would change the wire order.
     if (/^\d+$/.test(key)) throw new TypeError(`The field name "${key}" must not be an integer`)
     checkWireType(`The field "${key}"`, fields[key])
     if (previous !== undefined) checkBounded(`The field "${previous}"`, fields[previous]!)
+    const { sameAs } = (fields[key] as { readonly rule?: { readonly sameAs?: string } }).rule ?? {}
+    if (sameAs !== undefined && !keys.slice(0, keys.indexOf(key)).includes(sameAs)) {
+      throw new TypeError(`The field "${key}" has sameAs('${sameAs}'), but no preceding field has that name`)
+    }
     previous = key
   }
 }
 
+/** @throws TypeError if an object of a declaration has a key that is not one of `known`, since it would have no effect */
+export function checkKeys(name: string, object: object | undefined, known: readonly string[]): void {
+  const unknown = Object.keys(object ?? {}).find(key => !known.includes(key))
+  if (unknown !== undefined) throw new TypeError(`Unknown ${name} "${unknown}", expected one of ${known.join(', ')}`)
+}
+
+const HEAD_KEYS = ['v', 'compat', 'compatV', 'lenV', 'wide', 'oldest', 'oldestRelease', 'vFor', 'irregular']
+
 /**
  * Validates the version numbers in the declaration of a versioned struct.
  *
- * @throws TypeError if `v` or `compat` is missing.
+ * @throws TypeError if `v` or `compat` is missing, or an option is unknown.
  * @throws RangeError if `compat` is greater than `v`.
  */
 export function checkHead(head: unknown): void {
@@ -80,5 +100,6 @@ export function checkHead(head: unknown): void {
   if (typeof v !== 'number' || (typeof compat !== 'number' && typeof compat !== 'function')) {
     throw new TypeError('The first argument must be { v, compat }, as in ENCODE_START(v, compat, bl)')
   }
+  checkKeys('option', head as object, HEAD_KEYS)
   if (typeof compat === 'number' && compat > v) throw new RangeError(`compat ${compat} is greater than v ${v}`)
 }

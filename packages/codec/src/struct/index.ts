@@ -3,13 +3,16 @@ export { struct, versioned } from './struct.js'
 export type { StructEncoding, StructHead, StructType, VersionFor } from './struct.js'
 export * from './table.js'
 export * from './union.js'
+export * from './varint.js'
 export {
+  array,
   blob,
   bool,
   byteString,
   convert,
   f32,
   f64,
+  fixedBytes,
   hashMap,
   hashSet,
   like,

@@ -62,7 +62,8 @@ export interface StructHead<T> extends Optional<LegacyHeader> {
   readonly oldestRelease?: string | undefined
   /** Returns the struct_v to encode, given the peer's feature bits and the value. */
   readonly vFor?: ((features: Features, value: T) => VersionFor) | undefined
-  readonly irregular?: Irregular | undefined
+  /** Returns the fields of a struct_v whose encoding depends on earlier fields, or differs from their declaration. */
+  readonly irregular?: Irregular<T> | undefined
 }
 
 /**
@@ -92,12 +93,12 @@ export const readTail = (r: Reader): Uint8Array => (r.remaining === 0 ? NO_TAIL 
 /** Encoder and decoder for the header and fields of a versioned struct. */
 class Versioned<F extends Fields> {
   readonly #table: Table<F>
-  readonly #head: StructHead<never>
+  readonly #head: StructHead<FieldsValue<F>>
   readonly #legacy: LegacyHeader
 
-  constructor(head: StructHead<never>, fields: F) {
+  constructor(head: StructHead<FieldsValue<F>>, fields: F) {
     checkHead(head)
-    this.#table = new Table(fields, head.irregular)
+    this.#table = new Table(fields, head.irregular, head)
     for (const key in fields) {
       const since = fields[key]!.rule?.since ?? 0
       if (since > head.v) throw new RangeError(`The field "${key}" exists since version ${since}, but v is ${head.v}`)
@@ -150,7 +151,7 @@ class Versioned<F extends Fields> {
 
   encode(w: Writer, value: FieldsValue<F>, features: Features, original: StructEncoding | undefined): void {
     const { v, vFor } = this.#head
-    const { structV: defaultV, oldest = 0, newest = 0xff } = vFor?.(features, value as never) ?? { structV: v }
+    const { structV: defaultV, oldest = 0, newest = 0xff } = vFor?.(features, value) ?? { structV: v }
     const preserved =
       original !== undefined && original.structV >= oldest && original.structV <= newest ? original : undefined
     const structV = preserved?.structV ?? defaultV

@@ -76,7 +76,8 @@ export type UnionJson<Tag, V extends Variants<Tag>> =
  * `{ type, value }`.
  *
  * The `type` of an unknown variant is the tag's number, and its `value` holds all bytes up to the end of the enclosing
- * struct. A union must therefore be the last field of a length-prefixed struct.
+ * struct. An unknown variant can therefore be decoded only at the end of a struct. Elsewhere, as in a list, the next read
+ * throws a `TruncatedError`.
  *
  * @param tag An {@link openEnumeration}.
  * @param variants The codec for each member of the tag. Use `record({})` for a variant without content.
@@ -116,7 +117,7 @@ export function union<Tag extends string | number, V extends Variants<Tag>>(
     },
     json: ({ type, value }) => withBigintJsonIfNeeded({ type, value: variantOf(type).json(value) }),
     min: tag.min,
-    traits: { readsRest: true },
+    traits: { readsRest: [...byName.values()].some(({ traits }) => traits?.readsRest) },
     get zero() {
       return immutable({ type: tag.zero, value: firstVariant.zero })
     }

@@ -5,13 +5,13 @@
   versions that lack the field.
 */
 import { immutable, sharedDefault } from './defaults.js'
-import { toBase64 } from '../bytes.js'
+import { toBase64, toBytes } from '../bytes.js'
 import { checkReader, checkWriter } from '../check-cursor.js'
 import { checkObject } from '../check.js'
-import { dumpInt, dumpUnsigned, jsonDecorator, withBigintJson, withBigintJsonIfNeeded } from '../json.js'
+import { dumpInt, dumpUnsigned, jsonDecorator, stringifyJson, withBigintJson, withBigintJsonIfNeeded } from '../json.js'
 import { compareUtf8 } from '../std-order.js'
-import { checkBounded, checkInner } from './check-declaration.js'
-import { CodecError } from '../errors.js'
+import { checkBounded, checkInner, checkLength } from './check-declaration.js'
+import { CodecError, encodingError } from '../errors.js'
 import type { Codec, Decode } from '../codec.js'
 import type { JsonInteger } from '../json.js'
 import type { CountLimit } from '../limits.js'
@@ -195,6 +195,28 @@ export const rest: WireType<Bytes, string> = {
   traits: { readsRest: true }
 }
 
+/**
+ * Declares exactly `length` bytes without a length on the wire, such as a `char[16]` or a digest. Decodes to a view of the
+ * input. The JSON form is base64, and the default is all zeros.
+ */
+export function fixedBytes(length: number): WireType<Bytes, string> {
+  checkLength('fixedBytes', length)
+  return {
+    decode: r => checkReader(r).bytes(length),
+    encode(w, value) {
+      checkWriter(w)
+      const bytes = toBytes(value)
+      if (bytes.length !== length) throw new CodecError(`Expected ${length} bytes, got ${bytes.length}`)
+      w.bytes(bytes)
+    },
+    json: toBase64,
+    min: length,
+    get zero() {
+      return new Uint8Array(length)
+    }
+  }
+}
+
 export type { CountLimit }
 
 // All empty collections are these three, so that a struct of many empty fields costs little memory.
@@ -204,7 +226,7 @@ const EMPTY_MAP = immutable(new Map<never, never>())
 
 /** Validates the type of the elements, keys or values of a container. */
 function checkElement<T>(container: string, role: string, type: WireType<T>): void {
-  const name = `The ${role} of a ${container}`
+  const name = `The ${role} of ${container === 'array' ? 'an' : 'a'} ${container}`
   checkInner(container, type, name)
   checkBounded(name, type)
 }
@@ -213,7 +235,8 @@ function checkElement<T>(container: string, role: string, type: WireType<T>): vo
 function orderOf<T>({ compare }: WireType<T>): (a: T, b: T) => number {
   if (compare !== undefined) return compare
   throw new TypeError(
-    'The keys of a map() or a set() need an order. Give their type a compare function, or use hashMap() or hashSet()'
+    'The keys of a map() or a set() need an order. Declare a map with struct keys as list(record({ key, value })), ' +
+      'and a set of structs as list(type). Give any other type a compare function'
   )
 }
 
@@ -245,6 +268,32 @@ export function list<T, J>(item: WireType<T, J>, limit?: CountLimit): WireType<r
     json: items => withBigintJsonIfNeeded(items.map(value => item.json(value))),
     min: 4,
     zero: empty
+  }
+}
+
+/** Declares a std::array: exactly `length` elements, without a count on the wire. */
+export function array<T, J>(item: WireType<T, J>, length: number): WireType<readonly T[], readonly J[]> {
+  checkElement('array', 'element', item)
+  checkLength('array', length)
+  return {
+    decode: r => checkReader(r).array(item.decode, length, item.min),
+    encode(w, items, features) {
+      checkWriter(w)
+      checkObject('std::array', items, 'entries')
+      if (items.length !== length) throw new CodecError(`Expected ${length} elements, got ${items.length}`)
+      for (const [i, value] of items.entries()) {
+        try {
+          item.encode(w, value, features)
+        } catch (error) {
+          throw encodingError(error, `[${i}]`)
+        }
+      }
+    },
+    json: list(item).json,
+    min: length * item.min,
+    get zero() {
+      return immutable(Array.from({ length }, () => item.zero))
+    }
   }
 }
 
@@ -281,6 +330,11 @@ function mapOf<K extends string | number | bigint, V, J>(
     checkObject('map', entries, 'get')
     return compare === undefined ? entries : new Map([...entries].sort(([a], [b]) => compare(a, b)))
   }
+  // Plain JavaScript can declare keys that are objects, and String() would give all of them the same name.
+  const nameOf = (k: K): string => {
+    const json = typeof k === 'object' ? key.json(k) : String(k)
+    return typeof json === 'string' ? json : stringifyJson(json)
+  }
   const empty: ReadonlyMap<K, V> = EMPTY_MAP
   return {
     decode: r => (checkReader(r).skipIfEmpty() ? empty : r.map(key.decode, value.decode, min, limit)),
@@ -293,7 +347,7 @@ function mapOf<K extends string | number | bigint, V, J>(
       )
     },
     json: entries =>
-      withBigintJsonIfNeeded(Object.fromEntries(Array.from(ordered(entries), ([k, v]) => [String(k), value.json(v)]))),
+      withBigintJsonIfNeeded(Object.fromEntries(Array.from(ordered(entries), ([k, v]) => [nameOf(k), value.json(v)]))),
     min: 4,
     zero: empty
   }

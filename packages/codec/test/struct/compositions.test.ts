@@ -40,6 +40,12 @@ const leaves = [
   leaf('s16', t.s16, [-1, 'ffff'], [1, '0100']),
   leaf('s32', t.s32, [-1, 'ffffffff'], [1, '01000000']),
   leaf('s64', t.s64, [-(2n ** 63n), '0000000000000080'], [1n, '0100000000000000']),
+  leaf('varint', t.varint, [9n, '09'], [300n, 'ac02']),
+  leaf('signedVarint', t.signedVarint, [-64n, '8101'], [1n, '02']),
+  leaf('varintLowz', t.varintLowz, [1n, '04'], [0x1000n, '07']),
+  leaf('signedVarintLowz', t.signedVarintLowz, [-0x20n, '13'], [0x1000n, '0e']),
+  leaf('lba', t.lba, [0x1000n, '02000000'], [2n ** 64n - 1n, 'ffffffffffffffffff01']),
+  leaf('fixedBytes', t.fixedBytes(2), [fromHex('0001'), '0001'], [fromHex('ff00'), 'ff00']),
   leaf('f32', t.f32, [0.5, '0000003f'], [2, '00000040']),
   leaf('f64', t.f64, [0.5, '000000000000e03f'], [2, '0000000000000040']),
   leaf('bool', t.bool, [false, '00'], [true, '01']),
@@ -89,6 +95,22 @@ const combinators: Record<string, (inner: Model) => [t.SomeWireType, Model['samp
     type => t.map(t.u8, type),
     ([value, hex]) => [new Map([[7, value]]), `0100000007${hex}`]
   ),
+  array: wrapper(
+    type => t.array(type, 2),
+    ([value, hex]) => [[value, value], hex + hex]
+  ),
+  selected: ({ type, sample }) => [
+    t.record({ has: t.bool, x: type }, { irregular: () => ({ x: ({ has }) => has }) }),
+    (i, v) =>
+      i === 0 ? [{ has: false, x: type.zero }, '00'] : [{ has: true, x: sample(1, v)[0] }, `01${sample(1, v)[1]}`]
+  ],
+  wide32: ({ type, sample }) => [
+    t.struct({ v: 3, compat: 1, compatV: 2, lenV: 1, wide: 32 }, { x: type }),
+    (i, v) => [
+      { ...fieldOf(sample(i, v)[0]), encoding: { structV: v, tail: fromHex('') } },
+      (v < 2 ? hex32(v) : `0${v}01`) + withLength(sample(i, v)[1])
+    ]
+  ],
   nested: wrapper(t.nested, ([value, hex]) => [value, withLength(hex)]),
   trailing: wrapper(t.trailing),
   padded: wrapper(

@@ -2,6 +2,7 @@ import {
   CodecError,
   decode,
   encode,
+  entityNameCodec,
   fromHex,
   IncompatibleVersionError,
   LimitError,
@@ -10,8 +11,10 @@ import {
 } from '@cephwire/codec'
 import { defined, pick, withOwnJson } from '@cephwire/codec/internal'
 import {
+  array,
   before,
   convert,
+  fixedBytes,
   hashMap,
   hashSet,
   like,
@@ -76,7 +79,8 @@ describe('record()', () => {
     const irregular = (version: number): undefined => void versions.push(version)
     const type = struct({ v: 2, compat: 1, irregular }, { a: u8, b: since(2, u8) })
     const outer = record({ type })
-    expect(versions).to.deep.equal([])
+    // The declaration has validated the keys of each version.
+    expect(versions.splice(0)).to.deep.equal([1, 2])
     for (const structV of [2, 2, 1, 2, 1]) decode(outer, Uint8Array.of(structV, 1, 2, 0, 0, 0, 7, 8))
     expect(versions).to.deep.equal([2, 1])
   })
@@ -136,6 +140,14 @@ describe('struct()', () => {
     }
   })
 
+  it('struct() round-trips a legacy header whose struct_v is a u32', () => {
+    const codec = struct({ v: 3, compat: 3, compatV: 3, lenV: 3, wide: 32 }, { a: u8 })
+    for (const hex of ['0200000005', '03030100000005']) {
+      expect(decode(codec, fromHex(hex)).a).to.equal(5)
+      expect(toHex(encode(codec, decode(codec, fromHex(hex))))).to.equal(hex)
+    }
+  })
+
   it('struct() rejects a struct_v below the oldest supported version', () => {
     const codec = struct({ v: 3, compat: 2, oldest: 2 }, { a: u8 })
     expect(() => decode(codec, fromHex('01 01 01000000 05'))).to.throw(
@@ -160,7 +172,7 @@ describe('versioned()', () => {
   })
 
   it('versioned() uses custom field decoders for an old struct version that has a different field order', () => {
-    const swapped: Irregular = version =>
+    const swapped: Irregular<{ a: number; b: number }> = version =>
       version > 1
         ? undefined
         : {
@@ -224,6 +236,24 @@ describe('wire types', () => {
 
   it('the map() codec converts a Map to a JSON object', () => {
     expect(map(u64, u8).json(new Map([[7n, 1]]))).to.deep.equal({ 7: 1 })
+  })
+
+  it('a map with struct keys advises a list of pairs, and a hashMap() of them keeps every entry in JSON', () => {
+    expect(() => map(entityNameCodec as never, u8)).to.throw(TypeError, 'list(record({ key, value }))')
+    const codec = hashMap(record({ id: u8 }) as never, u8)
+    expect(codec.json(decode(codec, fromHex('02000000 0107 0209')))).to.deep.equal({ '{"id":1}': 7, '{"id":2}': 9 })
+  })
+
+  it('array() and fixedBytes() have no length on the wire, and refuse a value of another length', () => {
+    expect(roundTrip(array(u16, 2), '0100 0200')).to.deep.equal([1, 2])
+    expect(roundTrip(fixedBytes(2), 'aabb')).to.deep.equal(fromHex('aabb'))
+    expect(() => encode(array(u16, 2), [1])).to.throw(CodecError, 'Expected 2 elements, got 1')
+    expect(() => encode(array(u8, 2), [1, 256])).to.throw(CodecError, '([1])')
+    expect(() => encode(fixedBytes(2), fromHex('aa'))).to.throw(CodecError, 'Expected 2 bytes, got 1')
+  })
+
+  it('an array() of empty elements is bounded by the count limit of the Reader', () => {
+    expect(() => decode(array(record({}), 2 ** 32), new Uint8Array(0))).to.throw(LimitError)
   })
 
   it('list() throws TruncatedError for a count that exceeds the input', () => {

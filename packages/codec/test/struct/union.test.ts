@@ -1,4 +1,4 @@
-import { CodecError, decode, encode, explain, fromHex } from '@cephwire/codec'
+import { CodecError, decode, encode, explain, fromHex, TruncatedError } from '@cephwire/codec'
 import { list, openEnumeration, record, since, string, u32, u8, union, versioned } from '@cephwire/codec/struct'
 import { expect } from 'chai'
 import { acceptedTruncations } from '../support/round-trip.js'
@@ -70,6 +70,14 @@ describe('union()', () => {
     expect(() => encode(namespace, { type: 'group' } as never)).to.throw(CodecError, '(type)')
     expect(() => encode(namespace, { type: 'trash', value: {} } as never)).to.throw(CodecError, '(value.original_name)')
     expect(() => encode(namespace, null as never)).to.throw(CodecError, 'null is not a union')
+  })
+
+  it('a list of unions round-trips, and an unknown variant that more must follow is an error', () => {
+    const codec = list(namespace)
+    const input = fromHex('02000000 02000000 01000000 61 00000000')
+    expect(decode(codec, input)).to.deep.equal([trash, { type: 'user', value: {} }])
+    expect(encode(codec, decode(codec, input))).to.deep.equal(input)
+    expect(() => decode(codec, fromHex('02000000 09000000 00000000'))).to.throw(TruncatedError)
   })
 
   it('union() round-trips an unknown variant as raw bytes', () => {

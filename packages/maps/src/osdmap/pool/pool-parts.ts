@@ -11,6 +11,7 @@ import {
   like,
   list,
   map,
+  onlySince,
   record,
   s32,
   s64,
@@ -48,7 +49,6 @@ const bloomParams = struct(
     seed: u64
   }
 )
-type BloomParams = Value<typeof bloomParams>
 
 const hitSetTypes = ['none', 'explicit_hash', 'explicit_object', 'bloom'] as const
 type HitSetType = (typeof hitSetTypes)[number]
@@ -74,20 +74,12 @@ export const hitSetParams = like(
     {
       v: 1,
       compat: 1,
-      irregular: () => ({
-        bloom: {
-          decode: (r, { type }) => (type === 'bloom' ? bloomParams.decode(r) : undefined),
-          encode(w, bloom, features, { type }) {
-            if (type === 'bloom')
-              bloomParams.encode(w, (bloom as BloomParams | undefined) ?? bloomParams.zero, features)
-          }
-        }
-      })
+      irregular: () => ({ bloom: ({ type }) => type === 'bloom' })
     },
     {
       type: hitSetType,
       /** Bloom filter parameters. Present only if `type` is `bloom`. */
-      bloom: { ...bloomParams, min: 0, zero: undefined } as unknown as WireType<BloomParams | undefined>
+      bloom: onlySince(1, bloomParams)
     }
   ),
   {

@@ -311,6 +311,9 @@ const everyPeeringCrush = step(
   }
 )
 
+/** Last struct_v at which `irregular` changes. */
+const LAST_IRREGULAR_V = 31
+
 const irregular: Irregular = structV => ({
   pgpNum,
   flags: flagsOf(structV),
@@ -332,5 +335,5 @@ function mergeOf({ mergeEpochs: [lastEpochStarted, lastEpochClean] }: PgPoolEnco
 }
 
 /** Codec for the fields of pg_pool_t, excluding the struct header and unknown trailing bytes. */
-export const pgPoolTable = new Table(fields, irregular)
+export const pgPoolTable = new Table(fields, irregular, { v: LAST_IRREGULAR_V })
 export type PoolFieldsJson = FieldsJson<typeof fields>
