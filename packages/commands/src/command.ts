@@ -12,7 +12,12 @@ import type { KnownResults } from './results/known-results.js'
  */
 export interface CommandArguments extends KnownArguments {}
 
-/** Type of the JSON output of each command, by prefix. Extensible by module augmentation, like `CommandArguments`. */
+/**
+ * Type of the JSON output of each command, by prefix. Extensible by module augmentation, like `CommandArguments`.
+ *
+ * `format` defaults to `json` only for the built-in entries, whose list may grow. Pass `format` if you depend on it, and
+ * always for a command that you add.
+ */
 export interface CommandResults extends KnownResults {}
 
 /** Values that `ceph` accepts for `--format`. */
@@ -27,12 +32,23 @@ export type Command<P extends CommandPrefix = CommandPrefix> = {
   readonly format?: 'plain' | 'json' | 'json-pretty' | 'xml' | 'xml-pretty' | (string & {}) | undefined
 } & CommandArguments[P]
 
-/** Type of the JSON output of the command with prefix `P`, or `unknown` if `CommandResults` has no entry for it. */
-export type CommandResult<P extends CommandPrefix> = [P] extends [never]
+/**
+ * Type of the JSON output of the command with prefix `P`, or `unknown` if `CommandResults` has no entry for it. If an
+ * argument decides the shape of the output, the type `C` of the command object selects that shape.
+ */
+export type CommandResult<P extends CommandPrefix, C = unknown> = [P] extends [never]
   ? unknown
-  : P extends keyof CommandResults
-    ? CommandResults[P]
-    : unknown
+  : P extends keyof KnownResults
+    ? Extract<CommandResults[P], (C extends unknown ? KnownResults<C> : never)[P]>
+    : P extends keyof CommandResults
+      ? CommandResults[P]
+      : unknown
+
+/**
+ * Member of a parameter's union from which TypeScript infers `C`, the type of the argument. It resolves to `never`, so
+ * the other members still decide what is accepted, and a misspelled key remains an error.
+ */
+export type InferArgument<C> = C extends never ? C : never
 
 /** Untyped command object: a `prefix` and arbitrary named arguments. */
 export interface CommandFields {

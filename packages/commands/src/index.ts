@@ -8,11 +8,12 @@ export type {
   CommandPrefix,
   CommandResult,
   CommandResults,
+  InferArgument,
   CustomCommand
 } from './command.js'
 export type { Int, KnownArguments, NoArguments } from './generated/arguments.js'
 export { InvalidCommandError } from './errors.js'
 export { stringifyCommand } from './stringify.js'
 
-export type { KnownResults } from './results/known-results.js'
+export type { IfGiven, KnownResults } from './results/known-results.js'
 export type { InvalidCommandInit } from './errors.js'

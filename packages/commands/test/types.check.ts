@@ -1,11 +1,11 @@
 /** Type tests, compiled but never run: commands that must type-check, and mistakes that must not. */
-import type { Command, CommandPrefix, CommandResult, CustomCommand } from '@cephwire/commands'
-import type { OsdPerf, PoolDetail } from '@cephwire/commands/results'
+import type { Command, CommandPrefix, CommandResult, CustomCommand, InferArgument } from '@cephwire/commands'
+import type { MonMetadata, OsdPerf, PoolDetail } from '@cephwire/commands/results'
 
 /** Stub with the signature of `MonClient.command()`. */
-declare function command<const P extends CommandPrefix = never>(
-  cmd: string | CustomCommand | Command<P>
-): { json: () => CommandResult<P> }
+declare function command<const P extends CommandPrefix = never, const C = unknown>(
+  cmd: string | CustomCommand | Command<P> | InferArgument<C>
+): { json: () => CommandResult<P, C> }
 
 declare module '@cephwire/commands' {
   interface CommandArguments {
@@ -35,7 +35,6 @@ export function right(flag: 'osd set' | 'osd unset'): void {
   command({ prefix: 'osd pool create', pool: 'k8s', pg_num: undefined, target_size_ratio: 1 })
   command({ prefix: 'osd pool set', pool: 'k8s', var: 'size', val: '3' })
   command({ prefix: 'osd pool get', pool: 'k8s', var: 'size' }).json()['size'] satisfies unknown
-  command({ prefix: 'osd pool ls', detail: 'detail' }).json() satisfies string[] | PoolDetail[]
   command({ prefix: 'osd pool rename', srcpool: 'a', destpool: 'b' })
   command({
     prefix: 'osd pool delete',
@@ -68,6 +67,31 @@ export function right(flag: 'osd set' | 'osd unset'): void {
   command({ prefix: 'auth get', entity: 'client.x' }).json()[0].key satisfies string
   command({ prefix: 'log', logtext: ['deployed'] })
   command({ prefix: 'coffee brew', cups: 2 }).json().ready satisfies string
+}
+
+export function decidedByArgument(id: number | undefined, stored: Command<'osd pool ls'>): void {
+  command({ prefix: 'osd pool ls', detail: 'detail' }).json() satisfies PoolDetail[]
+  command({ prefix: 'osd pool ls' }).json() satisfies string[]
+  command({ prefix: 'osd pool ls', detail: undefined }).json() satisfies string[]
+  command({ prefix: 'osd metadata', id: 0 }).json().id satisfies number
+  command({ prefix: 'osd metadata' }).json()[0]!.id satisfies number
+  command({ prefix: 'mon metadata', id: 'a' }).json() satisfies MonMetadata
+  command({ prefix: 'mon metadata' }).json() satisfies MonMetadata[]
+  command({ prefix: 'osd crush rule dump', name: 'a' }).json().rule_id satisfies number
+  command({ prefix: 'osd crush rule dump' }).json()[0]!.rule_id satisfies number
+  command({ prefix: 'nfs export ls', cluster_id: 'a', detailed: true }).json()[0]!.pseudo satisfies string
+  command({ prefix: 'nfs export ls', cluster_id: 'a', detailed: false }).json() satisfies string[]
+  command({ prefix: 'rbd task list', task_id: 'a' }).json().id satisfies string
+  command(stored).json() satisfies string[] | PoolDetail[]
+  const either = id === 0 ? ({ prefix: 'osd metadata', id } as const) : ({ prefix: 'osd metadata' } as const)
+  // @ts-expect-error one of the two commands has the argument
+  command(either).json() satisfies unknown[]
+  // @ts-expect-error the argument may be present
+  command(stored).json() satisfies string[]
+  // @ts-expect-error the argument may be undefined
+  command({ prefix: 'osd metadata', id }).json().id satisfies number
+  // @ts-expect-error misspelled argument name
+  command({ prefix: 'osd pool ls', details: 'detail' })
 }
 
 export function wrong(anything: string, fields: { prefix: string }): void {

@@ -36,8 +36,20 @@ import type {
   VolumeInfo
 } from './volumes.js'
 
-/** JSON output types of the most common commands, by prefix. The objects belong to the caller, so they are mutable. */
-export interface KnownResults {
+/** `Given` if the command object `C` has the argument `Name`, `Omitted` if it has not, and either if its type does not say. */
+export type IfGiven<C, Name, Given, Omitted> = unknown extends C
+  ? Given | Omitted
+  : (Name extends keyof C ? C[Name] : undefined) extends infer Value
+    ? Value extends undefined | false
+      ? Omitted
+      : Given
+    : never
+
+/**
+ * JSON output types of the most common commands, by prefix. The objects belong to the caller, so they are mutable. `C` is the
+ * type of the command object.
+ */
+export interface KnownResults<C = unknown> {
   'auth get': [AuthEntry]
   'auth get-key': AuthKey
   'auth get-or-create': [AuthEntry]
@@ -79,15 +91,15 @@ export interface KnownResults {
   'mgr stat': MgrStat
   'mon dump': MonDump
   /** Metadata of one monitor if the command has `id`, otherwise an array for all monitors. */
-  'mon metadata': MonMetadata | MonMetadata[]
+  'mon metadata': IfGiven<C, 'id', MonMetadata, MonMetadata[]>
   'mon stat': MonStat
   'nfs export apply': AppliedNfsExport[]
   'nfs export create cephfs': CreatedNfsExport
   'nfs export get': NfsExport
   'nfs export info': NfsExport
   /** Pseudo paths, or whole exports if the command has `detailed: true`. */
-  'nfs export ls': string[] | NfsExport[]
-  'osd crush rule dump': CrushRule | CrushRule[]
+  'nfs export ls': IfGiven<C, 'detailed', NfsExport[], string[]>
+  'osd crush rule dump': IfGiven<C, 'name', CrushRule, CrushRule[]>
   'osd crush rule ls': string[]
   'osd df': OsdDf
   'osd dump': OsdDump
@@ -97,11 +109,11 @@ export interface KnownResults {
   'osd ls': number[]
   'osd lspools': { poolnum: number; poolname: string }[]
   /** Metadata of one OSD if the command has `id`, otherwise an array for all OSDs. */
-  'osd metadata': OsdMetadata | OsdMetadata[]
+  'osd metadata': IfGiven<C, 'id', OsdMetadata, OsdMetadata[]>
   'osd perf': OsdPerf
   'osd pool get': PoolSettings
   /** Pool names, or full pool details if the command has `detail: 'detail'`. */
-  'osd pool ls': string[] | PoolDetail[]
+  'osd pool ls': IfGiven<C, 'detail', PoolDetail[], string[]>
   'osd pool stats': PoolActivity[]
   'osd safe-to-destroy': SafeToDestroy
   'osd stat': OsdCounts
@@ -119,7 +131,7 @@ export interface KnownResults {
   'rbd task add remove': RbdTask
   'rbd task add trash remove': RbdTask
   /** One task if the command has `task_id`, otherwise an array of all tasks. */
-  'rbd task list': RbdTask | RbdTask[]
+  'rbd task list': IfGiven<C, 'task_id', RbdTask, RbdTask[]>
   status: Status
   'time-sync-status': TimeSyncStatus
   versions: Versions
