@@ -20,8 +20,7 @@ export async function watchLog(line: CommandLine, io: Io): Promise<number> {
   const json = isJson(format)
   return withClient(line, io, async client => {
     // Subscribe first, so that a script that waits for the status and then logs a line does not miss that line.
-    const channel = watch.channel === '*' ? undefined : watch.channel
-    const entries = client.watch.log(watch.level, { signal: io.signal, channel })
+    const entries = client.watch.log(watch.level, { signal: io.signal, channel: watch.channel })
     const command = JSON.stringify({ prefix: 'status', ...(json ? { format: 'json' } : {}) })
     const { errno, status, output } = await withProgress(monitors(client), io).send(command, undefined, io.signal)
     if (errno > 0) {

@@ -70,7 +70,7 @@ export const logFeed: Feed<readonly LogEntry[]> = {
 
 export interface LogBufferInit {
   readonly level: LogLevel
-  /** Log channel to keep, such as `cluster` or `audit`; undefined for all channels. */
+  /** Log channel to keep, such as `cluster` or `audit`; `*` or undefined for all channels. */
   readonly channel?: string | undefined
   /** Maximum number of entries that are buffered for a slow consumer. */
   readonly maxWaiting: number
@@ -95,7 +95,7 @@ export class LogBuffer implements WatchBuffer<readonly LogEntry[], WatchedLogEnt
 
   constructor({ level, channel, maxWaiting }: LogBufferInit) {
     this.#prio = prioOf(level)
-    this.#channel = channel
+    this.#channel = channel === '*' ? undefined : channel
     this.#backlog = new Backlog(maxWaiting)
   }
 

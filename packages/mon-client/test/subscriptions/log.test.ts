@@ -54,6 +54,12 @@ describe('LogBuffer', () => {
     expect(taken(buffer)).to.deep.equal(['b 0'])
   })
 
+  it('LogBuffer keeps the entries of all channels for the channel *', () => {
+    const buffer = bufferOf({ channel: '*' })
+    put(buffer, entry('a'), entry('b', ClogType.Info, 'audit'))
+    expect(taken(buffer)).to.deep.equal(['a 0', 'b 0'])
+  })
+
   it('LogBuffer stays empty when all entries are filtered out', () => {
     const buffer = bufferOf({ level: 'error' })
     expect(put(buffer, entry('a'))).to.equal(true)
