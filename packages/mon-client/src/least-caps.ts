@@ -38,3 +38,7 @@ export const LEAST_CAPS = {
   'watch.mdsmap()': ['mds r'],
   'watch.kv()': ['config-key r']
 } as const satisfies Record<string, readonly string[]>
+
+/** Formats entries of {@link LEAST_CAPS} as `ceph auth caps` takes them, such as `mon 'allow service mds r'`. */
+export const formatCaps = (caps: readonly string[]): string =>
+  `mon '${caps.map(each => `allow service ${each}`).join(', ')}'`

@@ -355,8 +355,8 @@ describe('MonClient with fake monitors', () => {
     it('the timeout error of statfs() suggests missing caps, or a missing pool if a pool was specified', async () => {
       await open()
       for (const [options, likely] of [
-        [{}, /"pg r"$/],
-        [{ pool: 9n }, /"pg r", or there is no pool 9$/]
+        [{}, /mon 'allow service pg r'$/],
+        [{ pool: 9n }, /mon 'allow service pg r', or there is no pool 9$/]
       ] as const) {
         const waiting = rejection(fake.client.statfs({ ...options, timeout: 100 }), MonTimeoutError)
         await fake.clock.advance(50)

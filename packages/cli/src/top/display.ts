@@ -81,7 +81,7 @@ const LINE_INTERVAL_MS = 1000
  * caps.
  */
 const NO_HEALTH_TIMEOUT_MS = 10_000
-const NO_HEALTH_HINT = 'No health report yet: monitors send none to a client without the caps "mon r"'
+const NO_HEALTH_HINT = "No health report yet: monitors send none without the caps mon 'allow r'"
 
 /**
  * Starts the output mode that `cephwire top` uses when stdout is not a terminal: one status line per cluster change.

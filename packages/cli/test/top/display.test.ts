@@ -128,9 +128,7 @@ describe('top without a terminal', () => {
       clock.tick(9999)
       expect(io.stderr.text()).to.equal('')
       clock.tick(1)
-      expect(io.stderr.text()).to.equal(
-        'No health report yet: monitors send none to a client without the caps "mon r"\n'
-      )
+      expect(io.stderr.text()).to.equal("No health report yet: monitors send none without the caps mon 'allow r'\n")
       expect(io.stdout.text()).to.equal('')
       display.close()
     } finally {

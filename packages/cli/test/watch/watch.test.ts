@@ -146,7 +146,9 @@ describe('cephwire watch', () => {
     const io = fakeIo()
     const keyring = path('mute', `[client.mute]\nkey = ${keyText}\n`)
     expect(await run([...base, '-n', 'client.mute', '-k', keyring, 'watch', 'log'], io)).to.equal(13)
-    expect(io.stderr.text()).to.equal('Error EACCES: monitors send the log only to a client with the caps "mon r"\n')
+    expect(io.stderr.text()).to.equal(
+      "Error EACCES: monitors send the log only to a client with the caps mon 'allow service mon r'\n"
+    )
   }).timeout(60_000)
 
   it('`cephwire watch` exits with 1 when stdout is a closed pipe', async () => {

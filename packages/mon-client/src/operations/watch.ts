@@ -28,7 +28,7 @@ export interface MdsMapWatchOptions extends WatchOptions {
 }
 
 export interface LogWatchOptions extends WatchOptions {
-  /** Log channel to watch, such as `cluster` or `audit`. Default: all channels. */
+  /** Log channel to watch, such as `cluster` or `audit`. Default: `*`, all channels, as in `ceph -W`. */
   readonly channel?: string | undefined
   /** Maximum number of unread entries to buffer. Beyond it the oldest are dropped. Default: 10,000. */
   readonly maxWaiting?: number | undefined
@@ -56,7 +56,7 @@ export interface MonWatch {
   monmap(options?: WatchOptions): WatchIterator<MonMapUpdate>
   /**
    * Yields the latest osdmap with the changes since the previous update. The client applies incrementals, and requests
-   * a full map if one is missing or corrupt. With a `start` in the past, it begins with the latest map. Needs the caps `osd r`.
+   * a full map if one is missing or corrupt. With a `start` in the past, it begins with the latest map. Needs the caps `mon 'allow service osd r'`.
    */
   osdmap(options?: WatchOptions): WatchIterator<OsdMapUpdate>
   /**
@@ -66,16 +66,16 @@ export interface MonWatch {
   mgrmap(options?: WatchOptions): WatchIterator<MapUpdate<MgrMap>>
   /**
    * Yields the current fsmap, and then the latest fsmap after each change. The fsmap describes all file systems. Needs
-   * the caps `mds r`.
+   * the caps `mon 'allow service mds r'`.
    */
   fsmap(options?: WatchOptions): WatchIterator<MapUpdate<FsMap>>
   /**
    * Yields the names and ids of the file systems (FSMapUser), first immediately and then after each change. Needs the
-   * caps `mds r`.
+   * caps `mon 'allow service mds r'`.
    */
   fsmapUser(options?: WatchOptions): WatchIterator<MapUpdate<FsMapUser>>
   /**
-   * Yields the latest mdsmap of one file system. Needs the caps `mds r`. Without `fscid` it follows the default file
+   * Yields the latest mdsmap of one file system. Needs the caps `mon 'allow service mds r'`. Without `fscid` it follows the default file
    * system: after the default changes, the first update has `reset: true` and may have a lower epoch.
    */
   mdsmap(options?: MdsMapWatchOptions): WatchIterator<MapUpdate<MdsMap>>
@@ -90,7 +90,7 @@ export interface MonWatch {
   health(options?: Omit<WatchOptions, 'start'>): WatchIterator<HealthUpdate>
   /**
    * Yields the config-key entries under a prefix, then their changes. Unread changes are merged, never lost. Needs the
-   * caps `config-key r`.
+   * caps `mon 'allow service config-key r'`.
    */
   kv(prefix: string, options?: WatchOptions): WatchIterator<KVUpdate>
   /**

@@ -1,3 +1,4 @@
+import { formatCaps } from '../least-caps.js'
 import { isError } from '@cephwire/codec/internal'
 import { FsidMismatchError, MonSessionError, seemsWithoutQuorum } from '../errors.js'
 import { PACKETS_LOST, isHalfAuthenticated, isAuthRejection } from '../session/hunt.js'
@@ -142,7 +143,7 @@ function explainRequest(
     const otherwise = hints.otherwise === undefined ? '' : `, or ${hints.otherwise}`
     return {
       reason: 'caps',
-      hint: `monitors do not reply to a client without the caps "${hints.caps.join(', ')}"${otherwise}`
+      hint: `monitors do not reply to a client without the caps ${formatCaps(hints.caps)}${otherwise}`
     }
   }
   if (hints.otherwise !== undefined) return { reason: 'slow', hint: hints.otherwise }

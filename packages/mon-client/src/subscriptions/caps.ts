@@ -6,7 +6,7 @@
 */
 import { Errno } from '@cephwire/codec'
 import { MonCommandError } from '../errors.js'
-import { LEAST_CAPS } from '../least-caps.js'
+import { formatCaps, LEAST_CAPS } from '../least-caps.js'
 import type { Clock } from '@cephwire/messenger'
 import type { AnyWatcher } from './watcher.js'
 
@@ -143,6 +143,6 @@ export function capsError(name: string, caps: string): MonCommandError {
   const subject = name.startsWith('log-') ? 'the log' : name
   return new MonCommandError({
     code: -Errno.EACCES,
-    status: `monitors send ${subject} only to a client with the caps "${caps}"`
+    status: `monitors send ${subject} only to a client with the caps ${formatCaps([caps])}`
   })
 }

@@ -204,7 +204,7 @@ describe('MonClient#log() on a test cluster', () => {
   it('the timeout error of log() has mayHaveExecuted: true, and names only the cap that no reply has proved', async () => {
     const error = await world.clock.run(rejection(logAs('client.reader', 'allow r'), MonTimeoutError))
     expect(error).to.include({ mayHaveExecuted: true, reason: 'caps' })
-    expect(error.hint).to.include('"log w"')
+    expect(error.hint).to.include("mon 'allow service log w'")
   })
 })
 

@@ -107,9 +107,9 @@ describe('waitForMap()', () => {
   it('a waitForMap() timeout hints at the caps that the map requires', async () => {
     fake.answerPings()
     for (const [map, caps] of [
-      ['osdmap', 'osd r, mon r'],
-      ['fsmap', 'mds r, mon r'],
-      ['mdsmap.3', 'mds r, mon r'],
+      ['osdmap', 'osd r, allow service mon r'],
+      ['fsmap', 'mds r, allow service mon r'],
+      ['mdsmap.3', 'mds r, allow service mon r'],
       ['mgrmap', 'mon r']
     ] as const) {
       const waiting = rejection(fake.client.waitForMap(map, 7, { timeout: 3000 }), MonTimeoutError)
@@ -120,7 +120,7 @@ describe('waitForMap()', () => {
         reason: 'caps',
         mayHaveExecuted: false
       })
-      expect(hint).to.include(`"${caps}"`)
+      expect(hint).to.include(`mon 'allow service ${caps}'`)
     }
   })
 

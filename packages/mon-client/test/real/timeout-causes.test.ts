@@ -71,14 +71,14 @@ for (const release of releasesUnderTest()) {
         await client.command('fsid')
         const caps = (cap: string): Explained => ({
           reason: 'caps',
-          hint: new RegExp(`^monitors do not reply to a client without the caps "${cap}"`),
+          hint: new RegExp(`^monitors do not reply to a client without the caps mon 'allow service ${cap}'`),
           mayHaveExecuted: false
         })
         await Promise.all([
           expectExplained(client.getVersion('osdmap', { timeout: 1500 }), caps('mon r')),
           expectExplained(client.getVersion('fsmap', { timeout: 1500 }), caps('mon r')),
           expectExplained(client.statfs({ timeout: 1500 }), caps('pg r')),
-          expectExplained(client.waitForMap('osdmap', 1, { timeout: 1500 }), caps('osd r(, mon r)?'))
+          expectExplained(client.waitForMap('osdmap', 1, { timeout: 1500 }), caps('osd r(, allow service mon r)?'))
         ])
         await client.command('fsid')
       })
@@ -194,7 +194,7 @@ for (const release of releasesUnderTest()) {
       const errors = refused.map(watched => rejection((watched as AsyncIterator<unknown>).next()))
       expect((await watch.monmap().next()).done).to.equal(false)
       const missing = (await Promise.all(errors)).map(
-        ({ message }) => /^EACCES: .* caps "(.*)" \(Permission denied\)$/.exec(message)?.[1]
+        ({ message }) => /^EACCES: .* caps mon 'allow service (.*)' \(Permission denied\)$/.exec(message)?.[1]
       )
       expect(missing).to.deep.equal(['mon r', 'mds r', 'mon r', 'config-key r'])
       await cluster.waitForQuorum()

@@ -53,7 +53,7 @@ describe('explainTimeout()', () => {
     })
 
     it('explainTimeout() reports "caps" with the required caps and any alternative cause', () => {
-      const hint = 'monitors do not reply to a client without the caps "mon r"'
+      const hint = "monitors do not reply to a client without the caps mon 'allow service mon r'"
       expect(explain({ caps: ['mon r'] }, pingResult())).to.deep.equal({ reason: 'caps', hint })
       expect(explain({ caps: ['mon r'], otherwise: 'there is no pool 9' }, pingResult())).to.deep.equal({
         reason: 'caps',

@@ -33,7 +33,7 @@ describe('Caps check for watchers', () => {
       return error.message
     })
     const said = (name: string, caps: string): string =>
-      `EACCES: monitors send ${name} only to a client with the caps "${caps}" (Permission denied)`
+      `EACCES: monitors send ${name} only to a client with the caps mon 'allow service ${caps}' (Permission denied)`
     expect(messages).to.deep.equal([
       said('the log', 'mon r'),
       said('osdmap', 'osd r'),
