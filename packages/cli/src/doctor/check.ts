@@ -36,6 +36,7 @@ export interface Check {
   readonly check: CheckName
   /**
    * Address of the monitor, or type of the daemons, that a result applies to. Set by checks that have several results.
+   * For `health`, the status of the cluster, such as `HEALTH_WARN`.
    */
   readonly subject?: string
   readonly result: CheckResult

@@ -1,4 +1,4 @@
-import { checksOf, fields } from '@cephwire/observe/json'
+import { checksOf, fields, text } from '@cephwire/observe/json'
 import { cut } from '../escape.js'
 import { failed, formatList, ok, skipped, warning } from './check.js'
 import type { HealthCheck } from '@cephwire/observe/json'
@@ -21,31 +21,46 @@ const MAX_DETAILS = 5
 const MAX_TEXT_LENGTH = 512
 
 export function detailsOf({ detail }: HealthCheck): readonly string[] {
-  return detail.slice(0, MAX_DETAILS).map(text => cut(text, MAX_TEXT_LENGTH))
+  return detail.slice(0, MAX_DETAILS).map(line => cut(line, MAX_TEXT_LENGTH))
 }
 
 /**
- * Ceph health codes that `cephwire doctor` omits from its general `health` check, because its `clocks` and `quorum`
- * checks already report them.
+ * Ceph health codes that `cephwire doctor` omits from its general `health` check, because its `clocks`, `quorum` and
+ * `manager` checks already report them.
  */
-const reportedElsewhere: ReadonlySet<string> = new Set(['MON_CLOCK_SKEW', 'MON_DOWN'])
+const reportedElsewhere: ReadonlySet<string> = new Set(['MON_CLOCK_SKEW', 'MON_DOWN', 'MGR_DOWN'])
+
+/** Ceph health codes under which some reads or writes block or fail. Of OSDMAP_FLAGS, only the pause flags do. */
+export const blockingCodes: ReadonlySet<string | undefined> = new Set([
+  ...['PG_AVAILABILITY', 'OBJECT_UNFOUND', 'OSD_FULL', 'POOL_FULL', 'OSDMAP_FLAGS'],
+  ...['MDS_ALL_DOWN', 'MDS_DAMAGE', 'MDS_READ_ONLY', 'FS_DEGRADED', 'FS_WITH_FAILED_MDS']
+])
+
+const blocksIo = ({ code, message }: HealthCheck): boolean =>
+  blockingCodes.has(code) && (code !== 'OSDMAP_FLAGS' || /pause(rd|wr)/.test(message))
+const affectsConnecting = ({ code }: HealthCheck): boolean => /^(MON|AUTH)_/.test(code)
 
 /**
- * Converts the cluster's MON_* and AUTH_* health warnings to `cephwire doctor` results. Only these two groups of
- * warnings affect connectivity.
+ * Converts the health checks that affect connecting, block I/O or are errors to `cephwire doctor` results, whose subject is
+ * the cluster's status. Only those that affect connecting can fail, and so change the exit code.
  */
 export function checkHealth({ health }: Pick<QueryResults, 'health'>): readonly Check[] {
   if (!('value' in health)) return [skipped('health', 'The query failed or was denied')]
-  const found = activeChecks(health).filter(
-    ({ code, muted }) => /^(MON|AUTH)_/.test(code) && !reportedElsewhere.has(code) && !muted
-  )
-  if (found.length === 0) return [ok('health', 'No monitor or auth health warnings')]
-  return found.map(check => (check.severity === 'HEALTH_ERR' ? failed : warning)('health', problemOf(check)))
+  const subject = cut(text(fields(health.value)['status']))
+  const found = activeChecks(health)
+    .filter(({ code, muted }) => !reportedElsewhere.has(code) && !muted)
+    .filter(check => affectsConnecting(check) || blocksIo(check) || check.severity === 'HEALTH_ERR')
+  if (found.length === 0) return [ok('health', 'No warnings about monitors, keys or blocked I/O', { subject })]
+  return found.map(check => {
+    const result = check.severity === 'HEALTH_ERR' && affectsConnecting(check) ? failed : warning
+    return result('health', { subject, ...problemOf(check) })
+  })
 }
 
 function problemOf(check: HealthCheck): Problem {
   const { code, message } = check
-  const [explanation, advice] = Object.hasOwn(explanations, code) ? explanations[code]! : unexplained
+  const general = blocksIo(check) ? blocking : unexplained
+  const [explanation, advice] = Object.hasOwn(explanations, code) ? explanations[code]! : general
   return {
     problem: cut(code),
     summary: cut(`${code}: ${message}`, MAX_TEXT_LENGTH),
@@ -60,6 +75,11 @@ type Explanation = readonly [explanation: string, advice: readonly string[]]
 const unexplained: Explanation = [
   'The monitors raised this health check.',
   ['See the Ceph documentation:', '  https://docs.ceph.com/en/latest/rados/operations/health-checks/']
+]
+
+const blocking: Explanation = [
+  'Some reads or writes block or fail until this is resolved.',
+  ['See what is affected:', '  ceph health detail']
 ]
 
 const weakKeys: Explanation = [
@@ -99,6 +119,10 @@ const explanations: Readonly<Record<string, Explanation>> = {
   AUTH_BAD_CAPS: [
     'An entity has caps that cannot be parsed, so they have no effect.',
     ['Set the caps again:', "  ceph auth caps ENTITY mon 'allow r' …"]
+  ],
+  PG_AVAILABILITY: [
+    'I/O to an inactive PG blocks. A PG needs min_size replicas, and by default each must be on another host.',
+    ["Compare each pool's size and min_size with the hosts:", '  ceph osd pool ls detail', '  ceph osd tree']
   ],
   MON_DISK_LOW: ['A monitor shuts down when its disk is full.', disk],
   MON_DISK_CRIT: ['A monitor shuts down when its disk is full, and this disk is almost full.', disk],

@@ -2,6 +2,7 @@ import { escapeLine } from '../escape.js'
 import { paint, span } from '../terminal/span.js'
 import { wrap } from '../terminal/wrap.js'
 import { formatCount, formatList } from './check.js'
+import { blockingCodes } from './health.js'
 import type { Style } from '../terminal/span.js'
 import type { Check, CheckResult } from './check.js'
 
@@ -68,14 +69,19 @@ export function verdict(checks: readonly Check[]): string {
   const failures = of('failed')
   const warnings = of('warning')
   const works = checks.some(({ check, result }) => check === 'caps' && result !== 'failed' && result !== 'skipped')
+  const blocking = warnings.find(({ problem }) => blockingCodes.has(problem))
   // A lost quorum is more informative than the individual monitors that are down.
-  const first = failures.find(({ check }) => check !== 'monitor') ?? failures[0] ?? warnings[0]
+  const first = failures.find(({ check }) => check !== 'monitor') ?? failures[0] ?? blocking ?? warnings[0]
+  const status = checks.find(({ check }) => check === 'health')?.subject ?? 'HEALTH_OK'
+  if (first === undefined && status !== 'HEALTH_OK') {
+    return `The cluster is usable, but reports ${escapeLine(status)}: see "ceph health detail".`
+  }
   if (first === undefined) return works ? 'No problems found.' : 'No problems found, but the cluster did not reply.'
   const numbers = [
     ...(failures.length === 0 ? [] : [`${failures.length} failed`]),
     ...(warnings.length === 0 ? [] : [formatCount(warnings.length, 'warning')])
   ].join(' and ')
-  const isPartial = failures.some(({ check }) => check === 'daemon-ports')
+  const isPartial = blocking !== undefined || failures.some(({ check }) => check === 'daemon-ports')
   const usable = `The cluster is ${!works ? 'not usable' : isPartial ? 'only partly usable' : 'usable'}`
   return `${usable}: ${numbers}. Start with ${first.check} (${escapeLine(first.problem!)}).`
 }

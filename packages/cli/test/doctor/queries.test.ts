@@ -2,6 +2,7 @@ import { expect } from 'chai'
 import { checkCaps } from '../../src/doctor/queries.js'
 import { checkManager, checkOsds, checkVersions } from '../../src/doctor/daemons.js'
 import { checkClocks, checkHealth } from '../../src/doctor/health.js'
+import { verdict } from '../../src/doctor/report.js'
 import { descriptionsText } from '../support/descriptions.js'
 import type { QueryResult } from '../../src/doctor/queries.js'
 import type { Check } from '../../src/doctor/check.js'
@@ -138,7 +139,7 @@ describe('cephwire doctor: checks of command replies', () => {
     })
   })
 
-  it('`cephwire doctor` reports unmuted MON_* and AUTH_* health checks and ignores the rest', () => {
+  it('`cephwire doctor` reports unmuted MON_* and AUTH_* health checks, and omits those that another check reports', () => {
     const warn = (message: string): object => ({ severity: 'HEALTH_WARN', summary: { message }, detail: [] })
     const checks = {
       MON_DISK_LOW: warn('mon a is low on available space'),
@@ -147,10 +148,11 @@ describe('cephwire doctor: checks of command replies', () => {
       MON_DOWN: warn('1/3 mons down'),
       OSD_DOWN: warn('1 osds down')
     }
-    expect(checkHealth({ health: replied({ checks }) })).to.deep.equal([
+    expect(checkHealth({ health: replied({ status: 'HEALTH_ERR', checks }) })).to.deep.equal([
       {
         check: 'health',
         result: 'warning',
+        subject: 'HEALTH_ERR',
         problem: 'MON_DISK_LOW',
         summary: 'MON_DISK_LOW: mon a is low on available space',
         details: [],
@@ -160,6 +162,7 @@ describe('cephwire doctor: checks of command replies', () => {
       {
         check: 'health',
         result: 'failed',
+        subject: 'HEALTH_ERR',
         problem: 'AUTH_SOMETHING_NEW',
         summary: 'AUTH_SOMETHING_NEW: who knows',
         details: ['entity client.x'],
@@ -167,6 +170,22 @@ describe('cephwire doctor: checks of command replies', () => {
         advice: ['See the Ceph documentation:', '  https://docs.ceph.com/en/latest/rados/operations/health-checks/']
       }
     ])
+  })
+
+  it('`cephwire doctor` shows the status and warns of blocked I/O without failing, and its last line agrees', () => {
+    const partly = 'The cluster is only partly usable: 1 warning'
+    for (const [code, status, message, result, lastLine] of [
+      ['PG_AVAILABILITY', 'HEALTH_WARN', '1 pg inactive', 'warning', partly],
+      ['MDS_ALL_DOWN', 'HEALTH_ERR', '1 filesystem is offline', 'warning', partly],
+      ['OSDMAP_FLAGS', 'HEALTH_WARN', 'pauserd,pausewr flag(s) set', 'warning', partly],
+      ['OSDMAP_FLAGS', 'HEALTH_WARN', 'noout flag(s) set', 'ok', 'The cluster is usable, but reports HEALTH_WARN'],
+      ['OSD_SCRUB_ERRORS', 'HEALTH_ERR', '1 scrub errors', 'warning', 'The cluster is usable: 1 warning']
+    ] as const) {
+      const health = replied({ status, checks: { [code]: { severity: status, summary: { message } } } })
+      const checks = checkHealth({ health })
+      expect(checks[0], message).to.include({ result, subject: status })
+      expect(verdict([{ check: 'caps', result: 'ok', summary: '' }, ...checks]), message).to.include(lastLine)
+    }
   })
 
   it('`cephwire doctor` warns about an entity without mgr caps and does not print its key', () => {
