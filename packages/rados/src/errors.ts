@@ -109,7 +109,7 @@ export type TimeoutReason =
   | 'pool-full'
   /** The cluster has paused reads or writes. */
   | 'paused'
-  /** The OSD has sent a backoff, for example while it recovers the object. */
+  /** The OSD has sent a backoff. By default it does so if the PG is inactive, or the object is unfound. */
   | 'backoff'
   /**
    * The op is not on a connection: the OSD cannot be reached, the handshake fails, no osdmap has arrived, or the
@@ -163,9 +163,13 @@ export class RadosTimeoutError extends RadosError implements TimeoutCause {
  * does every Rados on the same MonClient.
  */
 export class BlocklistedError extends RadosError {
+  /** Human-readable description of the cause. */
+  readonly hint: string
+
   constructor(ref: ObjectRef, mayHaveExecuted = false) {
-    const what = withOutcome('This client has been blocklisted', mayHaveExecuted)
-    super(Errno.ESHUTDOWN, ref, what, { mayHaveExecuted })
+    const hint = 'the address of this client is blocklisted ("ceph osd blocklist ls" lists the entries)'
+    super(Errno.ESHUTDOWN, ref, withOutcome(`Fenced: ${hint}`, mayHaveExecuted), { mayHaveExecuted })
+    this.hint = hint
   }
 }
 

@@ -40,7 +40,7 @@ export function errnoOf(error: unknown): number | undefined {
 
 /** Formats an errno as `(2) No such file or directory`, followed by the error's hint if it has one. */
 export function reasonOf(error: unknown, errno: number): string {
-  // RadosTimeoutError and StriperFormatError name the probable cause.
+  // RadosTimeoutError, BlocklistedError and StriperFormatError name the probable cause.
   const { hint } = error as { readonly hint?: unknown }
   const text = `(${errno}) ${errnoText(errno)}`
   return typeof hint === 'string' ? `${text}: ${hint}` : text

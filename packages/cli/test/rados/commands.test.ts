@@ -47,6 +47,20 @@ describe('cephwire rados', () => {
     expect(await printed('stat large')).to.match(/^data\/large mtime \S+, size 200002\n$/)
   })
 
+  it('`rados` and `rbd` on a fenced host say that the address is blocklisted, and how to list the entries', async () => {
+    const blocklist = (op: string): Promise<number> => run(['-c', conf, 'osd', 'blocklist', op, '127.0.0.1'], fakeIo())
+    expect(await blocklist('add')).to.equal(0)
+    try {
+      for (const tool of ['rados', 'rbd']) {
+        const io = fakeIo()
+        await run([tool, '-c', conf, '-p', 'data', 'ls'], io)
+        expect(io.stderr.text()).to.match(/\(108\) .* is blocklisted \("ceph osd blocklist ls"/)
+      }
+    } finally {
+      await blocklist('rm')
+    }
+  })
+
   it('`cephwire rados` ignores an unused flag that cannot hit the wrong data, as rados does', async () => {
     await printed('create guarded --format json')
     await printed('lock get guarded guard --lock-tag tag --lock-cookie c')

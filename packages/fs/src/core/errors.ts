@@ -98,12 +98,15 @@ export class CephFsTimeoutError extends CephFsError implements TimeoutCause {
   }
 }
 
-/** `ERR_CEPH_FS_EVICTED`: the cluster has evicted and blocklisted this client. All further calls fail. */
+/** `ERR_CEPH_FS_EVICTED`: the cluster has blocklisted this client, by an eviction or with its whole host. All further calls fail. */
 export class EvictedError extends CephFsError {
   override readonly code = 'ERR_CEPH_FS_EVICTED'
 
   constructor(call: CallRef) {
-    super(Errno.ESHUTDOWN, call, { reason: 'this client has been evicted: connect again' })
+    const reason =
+      'this client is evicted, and its address is blocklisted ("ceph osd blocklist ls" lists the entries): ' +
+      'a new client works only if no entry covers the whole host'
+    super(Errno.ESHUTDOWN, call, { reason })
   }
 }
 

@@ -288,7 +288,9 @@ describe('sessions', () => {
     scene.mds.destroy(reset())
     await scene.settle()
     for (const call of [() => handle.write('x'), () => scene.fs.stat('/')]) {
-      expect(await rejection(call())).to.include({ name: 'EvictedError', code: 'ERR_CEPH_FS_EVICTED' })
+      const error = await rejection(call())
+      expect(error).to.include({ name: 'EvictedError', code: 'ERR_CEPH_FS_EVICTED' })
+      expect(error.message).to.include('"ceph osd blocklist ls"')
     }
     await scene.settle(10_000)
     expect(scene.connections).to.have.length(2)

@@ -130,7 +130,7 @@ describeWithTestbed(testbed => {
       await testbed.evict(fs.mon.globalId)
 
       for (const call of [() => handle.write('too late'), () => fs.stat(dir), () => fs.mkdir(`${dir}/new`)]) {
-        await expectRefusal(call(), /connect again/i, 'ERR_CEPH_FS_EVICTED')
+        await expectRefusal(call(), /blocklisted.*a new client works/, 'ERR_CEPH_FS_EVICTED')
       }
       expect(String(await testbed.libcephfs.call<Buffer>('readFile', `${dir}/file`))).to.equal('acknowledged')
     })

@@ -258,7 +258,8 @@ export function timeoutCauseOf(op: Op): TimeoutCause {
   }
   if (!session.isConnected) return { reason: 'unreachable', ...location, hint: `${name} cannot be reached` }
   if (state === 'backoff') {
-    return { reason: 'backoff', ...location, hint: `${name} has sent a backoff, and may be recovering the object` }
+    const why = `PG ${location.pg} is probably inactive, or the object unfound: see "ceph health detail"`
+    return { reason: 'backoff', ...location, hint: `${name} has sent a backoff. ${why}` }
   }
   if (state !== 'queued') {
     const bulk = bulkCauseOf(op)

@@ -1,8 +1,15 @@
 import { CodecError } from '@cephwire/codec'
 import { expect } from 'chai'
-import { outputsOf } from '../../src/objecter/op.js'
+import { outputsOf, timeoutCauseOf } from '../../src/objecter/op.js'
 import type { MOSDOpReply } from '@cephwire/messages'
 import type { Request } from '../../src/objecter/op.js'
+
+describe('timeoutCauseOf()', () => {
+  it('the timeout of an op in a backoff names the PG, and the command that says why it is inactive', () => {
+    const op = { state: 'backoff', target: { osd: 2, pg: { pool: 4n, seed: 31 } }, session: { isConnected: true } }
+    expect(timeoutCauseOf(op as never).hint).to.match(/^osd\.2 .* PG 4\.1f is probably inactive.*"ceph health detail"$/)
+  })
+})
 
 describe('outputsOf()', () => {
   const steps = ['a', 'b'].map(name => ({ read: (output: Uint8Array) => name + Buffer.from(output).toString() }))
