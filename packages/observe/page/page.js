@@ -75,9 +75,15 @@ function monitorCard({ monitors }) {
 
 function mgrCard({ mgr }) {
   if (!mgr) return card('Manager', 'waiting for data', 'dim')
-  const standbys = mgr.standbys.length === 0 ? 'no standbys' : `standbys: ${mgr.standbys.join(', ')}`
+  const standbys =
+    mgr.standbys.length === 0 ? 'no standbys' : `standbys: ${mgr.standbys.map(name => `mgr.${name}`).join(', ')}`
   if (mgr.active === '') return card('Manager', 'no active mgr', 'bad')
-  return card('Manager', mgr.active, 'text', make('p', 'dim', mgr.available ? 'active' : 'starting', '; ', standbys))
+  return card(
+    'Manager',
+    `mgr.${mgr.active}`,
+    'text',
+    make('p', 'dim', mgr.available ? 'active' : 'starting', '; ', standbys)
+  )
 }
 
 function osdCard({ osds }) {

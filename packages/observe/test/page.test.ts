@@ -23,6 +23,9 @@ describeWith('The page of a cluster with 10,000 OSDs', ['chromium'], () => {
         Number(await read(`document.querySelectorAll('#tree ${selector}').length`))
       await until('the tree is shown', async () => (await count('.bucket')) > 0)
       expect(await count('.osd')).to.equal(0)
+      expect(await read("document.querySelector('#cards').innerText")).to.include(
+        `mgr.${observation.model.mgr!.active}`
+      )
 
       observation.tree = treeOf({ ...cluster, down: Array.from({ length: 20 }, (_, i) => 9000 + i) })
       for (const listener of observation.listeners) listener()
