@@ -44,8 +44,9 @@ function readAcceptInit(given: AcceptInit): InternalAcceptInit {
 /**
  * Performs the server side of the handshake on an accepted transport, and takes ownership of the transport.
  *
- * @returns a connection that is ready for messages. Its `peer` holds the identity that the client reported: entity name
- *   with global_id, addresses and features
+ * @returns a connection that is ready for messages. Its `peer` holds the identity that the client reported: entity name,
+ *   addresses and features. The number in that name is not verified, and `ceph` often sends a negative one. The client's
+ *   global_id is `connection.globalId`
  * @throws MessengerError, the authenticator's error, the signal's reason, or a TypeError or RangeError for an invalid option.
  *   The transport is destroyed in each case
  */

@@ -14,7 +14,8 @@
     // serve() rejects after a failed handshake, such as that of a port scan, and when the client has gone.
     const server = createServer(socket => serve(socket).catch(() => socket.destroy()))
 
-  `connection.peer` holds the client's CLIENT_IDENT: entity name with global_id, addresses and features.
+  `connection.peer` holds the client's CLIENT_IDENT: entity name, addresses and features. Its global_id is
+  `connection.globalId`: the number in the entity name is often negative.
 
   Fault injection is left to the caller. A custom Transport can drop, truncate or delay bytes.
   The diagnostics channels `ceph:msgr:frame:in` and `…:out` report each frame with the peer's address.
