@@ -40,8 +40,7 @@ function step(title, command) {
     shell: true,
     cwd: root,
     encoding: 'utf8',
-    maxBuffer: 256 * 1024 * 1024,
-    env: { ...process.env, NX_DAEMON: 'false' }
+    maxBuffer: 256 * 1024 * 1024
   })
   if (status !== 0) {
     console.error(`${stdout ?? ''}${stderr ?? ''}${title} failed: ${error?.message ?? signal ?? `exit code ${status}`}`)
@@ -63,5 +62,7 @@ if (!isInstalled()) {
   step('npm ci', 'npm ci --ignore-scripts --include=dev --include=optional --include=peer --bin-links')
 }
 if (process.argv[2] === '--build') {
-  step('build', `"${process.execPath}" node_modules/nx/dist/bin/nx.js run-many -t build`)
+  // A static import would fail on Node 18, before the check of the version.
+  const { FROM_SOURCE } = await import('./build/workspace.mjs')
+  step('build', `"${process.execPath}" ${FROM_SOURCE.join(' ')} tools/build/all.mts`)
 }

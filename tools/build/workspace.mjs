@@ -32,6 +32,9 @@ export function workspacePackages() {
   }))
 }
 
+/** Returns the packages that are bundled as libraries: those with the nx target `bundle`. */
+export const workspaceLibraries = () => workspacePackages().filter(({ nx }) => nx?.targets?.bundle !== undefined)
+
 /**
  * Returns the packages with the given names (`codec` or `@cephwire/codec`), or all packages if `names` is empty.
  * Exits with an error message if a name is unknown.

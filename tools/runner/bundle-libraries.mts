@@ -6,13 +6,12 @@ import { writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { bundleLibrary } from '@cephwire/build/bundle/bundle-library'
-import { root, workspacePackages } from '@cephwire/build/workspace.mjs'
+import { root, workspaceLibraries } from '@cephwire/build/workspace.mjs'
 
 const output = process.argv[2]!
-const libraries = workspacePackages().filter(({ nx }) => nx?.targets?.bundle !== undefined)
 const imports: Record<string, string> = {}
 
-for (const { name, directory, exports } of libraries) {
+for (const { name, directory, exports } of workspaceLibraries()) {
   const copy = join(output, basename(directory))
   await bundleLibrary(join(root, directory), join(copy, 'dist'))
   for (const [subpath, entry] of Object.entries(exports)) {
