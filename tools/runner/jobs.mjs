@@ -19,14 +19,14 @@ const SLOWEST = [
   'fs/real',
   'cli/real/compare/compare',
   'mon-client/real/resend',
+  'rbd',
   'mon-client',
   'cli/real/rbd',
   'cli/real/rados',
   'mon-client/real/rolling-restart',
   'rbd/real/images',
   'rbd/real/operations',
-  'cli',
-  'rbd'
+  'cli'
 ]
 
 /**

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs'
+import { openSync, writeFileSync, writeSync } from 'node:fs'
 import { relative } from 'node:path'
 import { inspect } from 'node:util'
 import mocha from 'mocha'
@@ -12,7 +12,8 @@ const colour = Base.color
 
 /**
  * Mocha reporter that prints one line per suite, failures in full, and slow and skipped tests. A suite or file without
- * tests counts as skipped, which mocha would not report. `--reporter-option output=FILE` also writes the results as JSON.
+ * tests counts as skipped, which mocha would not report. `--reporter-option output=FILE` also writes the results as JSON,
+ * and `progress=FILE` appends one byte to that file for each test that passes.
  */
 export default class Reporter extends Base {
   /** @type {Skip[]} */
@@ -25,14 +26,17 @@ export default class Reporter extends Base {
 
   /**
    * @param {Mocha.Runner} runner
-   * @param {Mocha.MochaOptions & { files?: string[], reporterOption?: { output?: string } }} options
+   * @param {Mocha.MochaOptions & { files?: string[], reporterOption?: { output?: string, progress?: string } }} options
    */
   constructor(runner, options) {
     super(runner, options)
     runner.once('start', () => this.#skipped.push(...describeEmpty(runner.suite, options.files ?? [])))
     runner.on('suite end', suite => this.#suiteEnd(suite))
     runner.on('pending', test => this.#skipped.push(describeSkip(test)))
+    const { output, progress } = options.reporterOption ?? {}
+    const progressFd = progress === undefined ? undefined : openSync(progress, 'w')
     runner.on('pass', test => {
+      if (progressFd !== undefined) writeSync(progressFd, '.')
       if (test.speed === 'slow') this.#slow.push(`${test.fullTitle()} (${test.duration} ms)`)
     })
     runner.on('fail', (runnable, error) => {
@@ -42,7 +46,7 @@ export default class Reporter extends Base {
       this.#failures.push({ ...failure, logs })
       for (const suite of parentsOf(runnable)) this.#failedSuites.add(suite)
     })
-    runner.once('end', () => this.#end(options.reporterOption?.output))
+    runner.once('end', () => this.#end(output))
   }
 
   /** @param {Mocha.Suite} suite */

@@ -1,7 +1,7 @@
 /** Runs jobs in a fixed pool of processes, and prints their summary. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { basename, join } from 'node:path'
 import { clearInterval, setInterval } from 'node:timers'
@@ -61,6 +61,8 @@ export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
   stripSources(jobs)
   const imports = await bundling
 
+  /** @param {Job} job */
+  const fileOf = job => join(directory, `${jobs.indexOf(job)}.json`)
   const progress = new Progress(jobs.length)
   const results = new Map()
   const running = new Set()
@@ -69,7 +71,7 @@ export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
   const work = async () => {
     for (const job of queue) {
       running.add(job)
-      const result = await runJob(withBundles(job, imports), join(directory, `${jobs.indexOf(job)}.json`))
+      const result = await runJob(withBundles(job, imports), fileOf(job))
       running.delete(job)
       results.set(job, result)
       if (verbose) progress.print(`# ${job.name}: ${Math.round(result.seconds)} s\n${result.output}`)
@@ -77,7 +79,10 @@ export async function runJobs(jobs, { verbose = false, strict = false } = {}) {
     }
   }
   const perCore = PROCESSES_PER_CORE[jobs.some(({ name }) => isReal(name)) ? 'withClusters' : 'withoutClusters']
-  const ticker = setInterval(() => progress.update([...results.values()], [...running]), PROGRESS_TICK_MS)
+  const ticker = setInterval(() => {
+    const passed = jobs.reduce((total, job) => total + passedSoFar(fileOf(job)), 0)
+    progress.update(results.size, passed, [...running])
+  }, PROGRESS_TICK_MS)
   await Promise.all(Array.from({ length: Math.min(perCore * availableParallelism(), MAX_PROCESSES) }, work))
   clearInterval(ticker)
 
@@ -143,6 +148,8 @@ export async function runJob({ row, name, directory, files, flags = [], env, may
     '--no-fail-zero',
     '--reporter-option',
     `output=${file}`,
+    '--reporter-option',
+    `progress=${progressFileOf(file)}`,
     ...flags,
     ...files
   ]
@@ -164,6 +171,17 @@ export async function runJob({ row, name, directory, files, flags = [], env, may
   return { row, passed, failures, skipped: skips, output, seconds: (performance.now() - started) / 1000 }
 }
 
+/** @param {string} file */
+const progressFileOf = file => `${file}.progress`
+
+/**
+ * Returns the number of tests that have passed in the job that writes its results to `file`. The job may still be running.
+ * @param {string} file
+ */
+export function passedSoFar(file) {
+  return statSync(progressFileOf(file), { throwIfNoEntry: false })?.size ?? 0
+}
+
 /** Progress of a run: one line that a terminal updates in place, otherwise a new line now and then. */
 class Progress {
   #total
@@ -178,15 +196,15 @@ class Progress {
   }
 
   /**
-   * @param {Result[]} results
+   * @param {number} done Number of finished jobs.
+   * @param {number} passed Number of passed tests.
    * @param {Job[]} running
    */
-  update(results, running) {
+  update(done, passed, running) {
     const elapsedMs = performance.now() - this.#started
     const time = new Date(elapsedMs).toISOString().slice(11, 19)
-    const passed = results.reduce((total, result) => total + result.passed, 0)
     const names = running.map(({ name }) => name).join(', ')
-    const line = `${time}  ${results.length} of ${this.#total} jobs done, ${passed} tests passed; running ${names}`
+    const line = `${time}  ${done} of ${this.#total} jobs done, ${passed} tests passed; running ${names}`
     const width = (process.stdout.columns || 120) - 1
     const fitted = line.length > width ? `${line.slice(0, width - 1)}…` : line
     if (process.stdout.isTTY) process.stdout.write(`\r\x1b[K${fitted}`)

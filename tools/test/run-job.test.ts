@@ -2,8 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { expect } from 'chai'
+import { until } from '@cephwire/testing/async'
 import { itWith } from '@cephwire/testing/needs'
-import { runJob } from '../runner/run.mjs'
+import { passedSoFar, runJob } from '../runner/run.mjs'
 import { root } from '@cephwire/build/workspace.mjs'
 import type { Result } from '../runner/summary.mjs'
 
@@ -71,6 +72,27 @@ describe('a job of the test runner', function () {
     expect(failures).to.have.length(1)
     expect(failures[0]).to.include({ title: 'a sum is right', file: join(directory, 'a.test.ts') })
     expect(failures[0]!.error).to.match(/^Error: it is 5\n/)
+  })
+
+  it('the passed tests of a job are counted while the job is still running', async () => {
+    const [results, release] = [join(directory, 'results.json'), join(directory, 'release')]
+    expect(passedSoFar(results)).to.equal(0)
+    const running = run({
+      'a.test.ts': `import { existsSync } from 'node:fs'
+      import { setTimeout } from 'node:timers/promises'
+      describe('a', () => {
+        it('passes', () => {})
+        it('fails', () => { throw new Error('no') })
+        it('waits', async () => { while (!existsSync(${JSON.stringify(release)})) await setTimeout(5) })
+      })`
+    })
+    try {
+      await until('the first test', () => passedSoFar(results) === 1)
+    } finally {
+      writeFileSync(release, '')
+      await running
+    }
+    expect(passedSoFar(results)).to.equal(2)
   })
 
   it('a job whose process fails after its last test has one failure', async () => {
