@@ -18,9 +18,10 @@ describe("Ceph's options for librados", () => {
   it('rados_osd_op_timeout limits the ops of a running client, unless the option timeout is given', async () => {
     const [{ rados, pool }, given] = [await f.open(), await f.open({ timeout: 60_000 })]
     for (const client of [rados, given.rados]) await set(client, 'rados_osd_op_timeout', '0.02')
-    f.cluster.osd(0).faults = { delay: 100 }
+    f.cluster.osd(0).faults = { silent: true }
     const error = await rejection(pool.writeFull('a', 'b'))
     expect(error).to.be.instanceOf(RadosTimeoutError).and.have.property('message').that.includes('20 ms')
+    f.cluster.osd(0).faults = { delay: 100 }
     await given.pool.writeFull('c', 'd')
   })
 

@@ -6,6 +6,7 @@ import { TicketStore } from '@cephwire/auth'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { rejection } from '@cephwire/testing/async'
 import { itWith } from '@cephwire/testing/needs'
+import { stepTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises'
 import { once } from 'node:events'
@@ -136,6 +137,11 @@ describe('A test cluster', () => {
   })
 
   describe('with a monitor out of quorum', () => {
+    // Such a monitor drops its sessions after two leases, which must not pass while the process is preempted.
+    let restoreTime: () => void
+    before(() => void (restoreTime = stepTime()))
+    after(() => restoreTime())
+
     it('a monitor that is out of quorum still replies to MPing on an established msgr1 connection', async () => {
       const client = await open({ mode: 'legacy' })
       cluster.monitor('a').leaveQuorum()

@@ -1,11 +1,11 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { socketTransport } from '@cephwire/messenger'
+import { dialTcp, socketTransport } from '@cephwire/messenger'
 import { remoteAddr } from '@cephwire/messenger/accept'
 import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { connect, RadosClosedError, RadosError, RadosOutcomeUnknownError } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { rejection } from '@cephwire/testing/async'
+import { rejection, until } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { contextOf } from '../../src/pool.js'
 import { collect } from '../support/collect.js'
@@ -120,14 +120,20 @@ describe('Objecter', () => {
   it('writes stay in order when ops that cannot be resent fail and release throttle capacity', async () => {
     const one = await createTestMonitor({ osds: 1 })
     one.state.osdmap.addPool('data', { size: 1, pgNum: 1 })
-    const rados = await connect({ monHost: one.monHost, key: one.adminKey, maxInflightOps: 4 })
+    let dials = 0
+    const dial: typeof dialTcp = (...args) => {
+      dials++
+      return dialTcp(...args)
+    }
+    const rados = await connect({ monHost: one.monHost, key: one.adminKey, maxInflightOps: 4, dial })
     const pool = await rados.openPool('data')
     await Promise.all(['a', 'b'].map(oid => pool.writeFull(oid, bytes(''))))
     const osd = one.osd(0)
     osd.faults = { dropReplyEvery: 1 }
     const unknown = ['1', '2'].map(text => rejection(pool.append('a', bytes(text))))
     osd.faults = { refuseConnections: true, dropReplyEvery: 1 }
-    await new Promise(resolve => setTimeout(resolve, 50))
+    dials = 0
+    await until('the client has lost its OSD connection, and dials again', () => dials > 0)
     const later = ['3', '4', '5', '6'].map(text => pool.append('b', bytes(text)))
     await changeGlobalId(one, rados)
     osd.faults = {}
