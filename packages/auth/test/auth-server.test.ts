@@ -229,6 +229,21 @@ for (const keyType of keyTypes) {
       expect(authenticator.renewal()).to.be.instanceOf(Uint8Array)
     })
 
+    it('renewal() requests only the mgr ticket no sooner than 60 s after the last renewal', async () => {
+      const mon = createMon(keyType)
+      const authenticator = client(mon, new TicketStore())
+      const { session } = authenticated(mon, authenticator)
+      const mgrTicket = authenticator.tickets.get(ServiceId.Mgr)!
+      await mon.clock.advance(0.8 * HOUR)
+      renew(session, authenticator)
+      // The old ticket stays due, as if the monitors had stopped issuing mgr tickets.
+      authenticator.tickets.add([mgrTicket])
+      await mon.clock.advance(59_999)
+      expect(authenticator.renewal()).to.equal(undefined)
+      await mon.clock.advance(1)
+      expect(authenticator.renewal()).to.be.instanceOf(Uint8Array)
+    })
+
     it('the monitor rejects an AUTH ticket renewal without the old ticket or with the wrong challenge', () => {
       const mon = createMon(keyType)
       const { session, challenge } = start(mon)

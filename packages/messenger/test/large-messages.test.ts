@@ -1,8 +1,10 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
+import { setImmediate } from 'node:timers/promises'
 import { EntityType, parseEntityAddr } from '@cephwire/codec'
 import { ConMode, connect, socketTransport } from '@cephwire/messenger'
 import { accept } from '@cephwire/messenger/accept'
+import { transportPair } from '@cephwire/messenger/testing'
 import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import type { AddressInfo, Socket } from 'node:net'
@@ -52,3 +54,33 @@ for (const mode of ['Crc', 'Secure'] as const) {
     })
   })
 }
+
+describe('a message that takes several writes', () => {
+  it('destroy() during a large message stops the writes to the transport', async () => {
+    const addr = parseEntityAddr('v2:10.0.0.1:3300/0')
+    const [near, far] = transportPair(addr)
+    let write = (bytes: Uint8Array): Promise<void> => near.write(bytes)
+    const transport = {
+      remote: addr,
+      chunks: near.chunks,
+      write: (bytes: Uint8Array) => write(bytes),
+      destroy: () => near.destroy()
+    }
+    const name = { type: EntityType.Mon, num: 0n }
+    const [connection, peer] = await Promise.all([
+      connect({ addr, authenticator: scriptedAuthenticator(), dial: () => Promise.resolve(transport) }),
+      accept(far, { protocol: 'msgr2', addrs: [addr], name, authenticator: scriptedServerAuthenticator() })
+    ])
+    let writes = 0
+    // This transport accepts bytes even after it has been destroyed.
+    write = () => {
+      writes++
+      connection.destroy()
+      return Promise.resolve()
+    }
+    connection.send({ type: 2, front: new Uint8Array(0), data: new Uint8Array(LARGEST) })
+    await Promise.all([connection.closed, peer.closed])
+    await setImmediate()
+    expect(writes).to.equal(1)
+  })
+})

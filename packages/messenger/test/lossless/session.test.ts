@@ -1,3 +1,6 @@
+import { setImmediate } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { decode, encode } from '@cephwire/codec'
@@ -24,6 +27,9 @@ import { LosslessPeer, SERVER_COOKIE } from '../support/lossless-peer.js'
 import type { LosslessServer } from '../support/lossless-peer.js'
 import { ScriptedServer, target } from '../support/scripted-server.js'
 import { ServerV1, messageBytes, pack, targetV1 } from '../support/scripted-server-v1.js'
+
+setFlagsFromString('--expose-gc')
+const collectGarbage = runInNewContext('gc') as () => void
 
 const numbered = (n: number, bytes = 1): OutgoingMessage => ({ type: 24, tid: BigInt(n), front: new Uint8Array(bytes) })
 
@@ -371,6 +377,21 @@ describe('the end of a lossless session', () => {
       expect(await session.closed)
         .to.be.instanceOf(ConnectionClosedError)
         .and.to.match(/with 1 unacknowledged/)
+    })
+
+    it(`${end}() frees the unacknowledged messages of a session`, async () => {
+      const peer = new LosslessPeer()
+      const { session, server } = await peer.open()
+      await peer.cut(server)
+      // A section of this size is retained without a copy.
+      const front = new WeakRef(new ArrayBuffer(100_000))
+      session.send({ ...numbered(1), front: new Uint8Array(front.deref()!) })
+      await session[end]()
+      // A WeakRef keeps its target until the end of the current task.
+      await setImmediate()
+      collectGarbage()
+      expect(front.deref() === undefined, 'the message has been collected').to.equal(true)
+      expect(session.unacknowledgedBytes).to.equal(0)
     })
   }
 

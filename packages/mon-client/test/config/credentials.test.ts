@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import fs, { mkdirSync, writeFileSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { inspect } from 'node:util'
 import { KeyringError, parseKey } from '@cephwire/auth'
 import { rejection } from '@cephwire/testing/async'
@@ -53,6 +54,36 @@ describe('loadCredentials()', () => {
     expect(methods).to.deep.equal(['cephx'])
     expect(entity).to.include({ id: 'admin' })
   })
+
+  /** Returns the buffers into which files are read during `run`. */
+  async function buffersReadBy(run: () => Promise<unknown>): Promise<Uint8Array[]> {
+    const buffers: Uint8Array[] = []
+    const { readSync } = fs
+    fs.readSync = (...args: unknown[]): number => {
+      buffers.push(args[1] as Uint8Array)
+      return Reflect.apply(readSync, fs, args) as number
+    }
+    syncBuiltinESMExports()
+    try {
+      await run()
+    } finally {
+      fs.readSync = readSync
+      syncBuiltinESMExports()
+    }
+    return buffers
+  }
+
+  for (const [what, run] of Object.entries<() => Promise<unknown>>({
+    'a keyring': () => load(keyring(write('erased', section('client.admin', KEY)))),
+    'a keyring that lacks the entity': () => failure(keyring(write('erased', section('client.other', KEY)))),
+    'a keyfile': () => load({ kind: 'keyfile', path: write('erased', KEY) })
+  })) {
+    it(`loadCredentials() erases the buffer into which it has read ${what}`, async () => {
+      const buffers = await buffersReadBy(run)
+      expect(buffers).to.not.have.lengthOf(0)
+      for (const buffer of buffers) expect(buffer).to.deep.equal(new Uint8Array(buffer.length))
+    })
+  }
 
   itWith(
     'loadCredentials() skips a keyring that cannot be opened, and reports it if no other keyring exists',

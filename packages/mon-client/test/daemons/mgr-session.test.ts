@@ -6,6 +6,7 @@ import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MonClientFullError, MonCommandError, MonOutcomeUnknownError, MonTimeoutError } from '../../src/errors.js'
+import { SmallWorld } from '../support/small-world.js'
 import { nextMgrMap } from './support/events.js'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { CommandContext, TestCluster } from '@cephwire/test-monitor'
@@ -138,6 +139,30 @@ describe('Manager commands', () => {
     const refused = await open({ mon: 'allow command "osd tree"', mgr: 'allow *' })
     expect(await rejection(refused.command('osd df'), MonCommandError)).to.include({ code: 'EACCES' })
     expect(cluster.managers[0]!.connections).to.have.length(0)
+  })
+
+  it('without the caps for the mgrmap, the first manager command goes through the monitors after 1 s, and the next at once', async () => {
+    const world = await SmallWorld.start(1)
+    const { clock } = world
+    world.cluster.commands.register({
+      signature: 'osd df',
+      flags: CommandFlag.Mgr,
+      handler: () => ({ output: 'done' })
+    })
+    const { keyText: key } = world.cluster.addEntity('client.x', {
+      caps: { mon: 'allow command "osd df"', mgr: 'allow *' }
+    })
+    const client = await clock.run(world.connect({ name: 'client.x', key }))
+    const duration = async (): Promise<number> => {
+      const start = clock.now()
+      await clock.run(client.mgrCommand({ prefix: 'osd df' }))
+      return clock.now() - start
+    }
+    const [first, second] = [await duration(), await duration()]
+    await clock.run(client.close())
+    await world.end()
+    expect(first).to.be.within(1000, 1100)
+    expect(second).to.be.below(100)
   })
 
   it('the client rejects a pending manager command when its signal is aborted or the client is destroyed', async () => {

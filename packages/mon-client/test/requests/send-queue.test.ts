@@ -128,6 +128,34 @@ describe('Requests after lost sessions', () => {
     await Promise.all(never)
   })
 
+  /** Runs the requests a, b and c, and loses two sessions without a reply. Returns a live list of those sent on the third. */
+  function sentAfterTwoLostSessions(): readonly string[] {
+    const sent: string[] = []
+    for (const name of ['a', 'b', 'c']) harness.run({ onSent: () => sent.push(name) }).catch(() => undefined)
+    for (let i = 0; i < 2; i++) {
+      harness.requests.sessionOpened()
+      harness.requests.sessionLost(reset)
+    }
+    sent.length = 0
+    harness.requests.sessionOpened()
+    return sent
+  }
+
+  it('the reply to the request that was sent alone releases the others at once', () => {
+    const sent = sentAfterTwoLostSessions()
+    expect(sent).to.deep.equal(['a'])
+    harness.requests.handleReply(1n, received({ type: REPLY, tid: 1n, front: new Uint8Array(0) }))
+    expect(sent).to.deep.equal(['a', 'b', 'c'])
+  })
+
+  it('a reply on an earlier session does not keep the oldest request from being sent alone', async () => {
+    const answered = harness.run()
+    await harness.play(() => undefined)
+    await answered
+    harness.requests.sessionLost(reset)
+    expect(sentAfterTwoLostSessions()).to.deep.equal(['a'])
+  })
+
   it('aborting the request that was sent alone lets the requests behind it be sent immediately', async () => {
     const stop = new AbortController()
     const bad = rejection(harness.run({ signal: stop.signal }))
