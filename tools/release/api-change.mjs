@@ -6,6 +6,8 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import ts from 'typescript'
 import { root } from '@cephwire/build/workspace.mjs'
+import { isPublic } from './entry-points.mjs'
+import { releasedImports } from './released-imports.mjs'
 
 /**
  * Returns the name of an entry point's file in api/: `rbd-nbd.api.md` for `@cephwire/rbd/nbd`.
@@ -21,14 +23,15 @@ function currentReport(entry) {
 
 /**
  * Returns the smallest bump that covers the change of a package's API reports since a tag: major for a removed name or member,
- * minor for any other change. Whether a changed signature breaks its callers is for the reviewer to say.
+ * minor for any other change. Of an internal entry point, only the names that a released library imports need major. Whether a
+ * changed signature breaks its callers is for the reviewer to say.
  *
  * @param {(...args: string[]) => string} git runs git, and returns its output
  * @param {string} tag
- * @param {{ name: string, directory: string, exports: object }} manifest
+ * @param {{ name: string, version: string, directory: string, exports: object }} manifest
  * @returns {{ needed: 'patch' | 'minor' | 'major', reason?: string }}
  */
-export function apiChange(git, tag, { name, directory, exports }) {
+export function apiChange(git, tag, { name, version, directory, exports }) {
   const before = JSON.parse(git('show', `${tag}:${directory}/package.json`)).exports
   /** @type {Map<string, string>} */
   const released = new Map()
@@ -38,7 +41,9 @@ export function apiChange(git, tag, { name, directory, exports }) {
   }
   const changed = [...released.keys()].find(entry => released.get(entry) !== currentReport(entry))
   if (changed === undefined) return { needed: 'patch' }
-  const removed = removedMembers(released)
+  const removed = removedMembers(released, entry =>
+    isPublic({ name: entry }) ? new Set(['*']) : releasedImports(git, tag, { name, version }, entry)
+  )
   if (removed.length > 0) return { needed: 'major', reason: `no longer has ${removed.slice(0, 5).join(', ')}` }
   return { needed: 'minor', reason: `has changed api/${reportName(changed)}` }
 }
@@ -74,8 +79,9 @@ const nameOf = ({ name }) => name.replace(/@\d+$/, '')
 /**
  * Returns the paths of the exports and members that the current reports lack, such as `OsdMap.poolMax`.
  * @param {Map<string, string>} released reports by entry point
+ * @param {(entry: string) => Set<string>} namesInUse returns the exports to compare; `*` stands for all
  */
-function removedMembers(released) {
+function removedMembers(released, namesInUse) {
   const program = loadReports(released)
   const checker = program.getTypeChecker()
 
@@ -118,11 +124,11 @@ function removedMembers(released) {
   const removed = []
   const compared = new Set()
   // Breadth first, so that a member is reported by its shortest path.
-  const queue = [...released.keys()].map(entry => ({
-    path: '',
-    old: exportsOf(`/old/${entry}.d.ts`),
-    current: exportsOf(`/new/${entry}.d.ts`)
-  }))
+  const queue = [...released.keys()].map(entry => {
+    const used = namesInUse(entry)
+    const old = exportsOf(`/old/${entry}.d.ts`).filter(({ name }) => used.has('*') || used.has(name))
+    return { path: '', old, current: exportsOf(`/new/${entry}.d.ts`) }
+  })
   for (const { path, old, current } of queue) {
     for (const symbol of old) {
       const declaration = symbol.declarations?.[0]

@@ -57,9 +57,9 @@ describe('the API report', () => {
 describe('the bump that a release needs', () => {
   /** Returns the verdict on maps, if its last release differed from the present reports by one replacement. */
   function since(present: RegExp, former: string): ReturnType<typeof apiChange> {
-    const show = (...args: string[]): string =>
-      readFileSync(join(root, args[1]!.split(':')[1]!), 'utf8').replace(present, former)
-    return apiChange(show, 'last', selectPackages(['maps'])[0]!)
+    const git = (command: string, file: string): string =>
+      command === 'show' ? readFileSync(join(root, file.split(':')[1]!), 'utf8').replace(present, former) : ''
+    return apiChange(git, 'last', selectPackages(['maps'])[0]!)
   }
 
   it('a removed field of a map needs major, also if it is nested', () => {
