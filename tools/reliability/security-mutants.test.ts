@@ -140,16 +140,12 @@ describe('Mutation tests of security checks', function () {
 
   it('the code of each check occurs exactly once in its source file', () => checks.forEach(expectCodeOnce))
 
-  it('the selected tests pass without the mutation', () => {
-    const [check] = checks
-    const [passed, failed] = runMutant({ ...check!, instead: check!.code })
-    expect(passed).to.be.greaterThan(0)
-    expect(failed).to.equal(0)
-  })
-
   for (const check of checks) {
-    it(`a test fails without the check of ${check.what}`, () => {
+    it(`a test fails without the check of ${check.what}, and passes with it`, () => {
       expect(runMutant(check)[1]).to.be.greaterThan(0)
+      const [passed, failed, failure] = runMutant({ ...check, instead: check.code })
+      expect(failed, failure).to.equal(0)
+      expect(passed).to.be.greaterThan(0)
     })
   }
 })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { rejection } from '@cephwire/testing/async'
 import { describeWith } from '@cephwire/testing/needs'
-import { sized } from '@cephwire/testing/sweep'
+import { IS_FULL_SIZE } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { makeDevice } from '../../src/core/device.js'
 import { ArchiveError, encodeHeaders } from '../../src/tar/format.js'
@@ -60,7 +60,7 @@ describe('TarReader', () => {
 
   it('an archive that is cut at any byte is reported as truncated', async () => {
     for (let length = 1; length < sample.length; length++) {
-      if (length % sized(16, 1) > 1) continue
+      if (!IS_FULL_SIZE && length % 16 > 1) continue
       expect(await problemOf(sample.subarray(0, length)), `${length}`).to.include('the archive is truncated')
     }
     expect(await problemOf(Buffer.alloc(0))).to.include('the archive is empty')

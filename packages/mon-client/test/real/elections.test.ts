@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { askAdminSocket } from '@cephwire/testing/ceph/admin-socket'
-import { sized } from '@cephwire/testing/sweep'
+import { IS_FULL_SIZE, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
 import type { MonClient } from '@cephwire/mon-client'
@@ -10,7 +10,7 @@ import type { Cluster } from '@cephwire/testing/ceph'
 
 const ELECTIONS = sized(2, 20)
 const TIMEOUT_MS = 90_000
-const CALL_INTERVAL_MS = sized(200, 30)
+const CALL_INTERVAL_MS = IS_FULL_SIZE ? 30 : 200
 
 /** Opens a watcher, and ends it after its first update. */
 async function firstUpdate(watch: (options: { signal: AbortSignal }) => AsyncIterable<unknown>): Promise<unknown> {

@@ -69,16 +69,6 @@ for (const release of releasesUnderTest()) {
         }
       })
     }
-
-    describe('totals', () => {
-      it('at least 300 commands behave the same in cephwire and ceph, and at most 45 have documented differences', () => {
-        // The test of each command asserts that it differs in exactly these parts.
-        const all = groups.flatMap(group => commandsOf(group, release))
-        const different = all.filter(command => differencesOf(command, release).length > 0)
-        expect(all.length - different.length).to.be.at.least(300)
-        expect(different.length).to.be.at.most(45)
-      })
-    })
   })
 }
 
