@@ -35,7 +35,7 @@ jobs:
     name: Lint, types and tests with Ceph
     runs-on: ubuntu-latest
     timeout-minutes: 45
-    # Debian 12 has Ceph Pacific. Tentacle runs in a chroot, which mounts /proc and /dev.
+    # Debian 12 has Ceph Pacific. The newest release runs in a chroot, which mounts /proc and /dev.
     container:
       image: node:20-bookworm
       options: --privileged --init

@@ -24,7 +24,13 @@ jobs:
             'test:wine',
             'reliability -- release supply-chain layers'
           ]
-    # Debian 12 has Ceph Pacific. Reef and Tentacle run in chroots, which mount /proc and /dev.
+        # The matrix runs a sample of each sweep. Consecutive seeds select different samples, which together cover the sweep.
+        include:
+          - script: 'test:matrix'
+            seed: ${{ github.run_number }}
+    env:
+      CEPHWIRE_SEED: ${{ matrix.seed }}
+    # Debian 12 has Ceph Pacific. The later releases run in chroots, which mount /proc and /dev.
     container:
       image: node:20-bookworm
       options: --privileged --init

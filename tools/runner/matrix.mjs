@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { clusterJobs, isReal, testFilesOf } from './jobs.mjs'
 import { parseCommandLine, runJobs } from './run.mjs'
 import { root } from '@cephwire/build/workspace.mjs'
+import { releases as allReleases } from '@cephwire/testing/ceph/release-names.mjs'
 
-const RELEASES = ['pacific', 'reef', 'tentacle']
 /** The packages whose tests with Ceph follow `CEPHWIRE_RELEASES`. */
 const PACKAGES = ['maps', 'commands', 'mon-client', 'rados', 'rbd', 'fs', 'cli', 'test-monitor']
 /**
@@ -20,10 +20,11 @@ const SHORT = {
   'test-monitor': ['test/real/clients.test.ts']
 }
 
-const usage = `npm run test:matrix -- [${RELEASES.join('|')}…] [OPTION…]
+const usage = `npm run test:matrix -- [${allReleases.join('|')}…] [OPTION…]
   --short         run a representative subset`
 const { values, positionals } = parseCommandLine(usage, { short: { type: 'boolean' } })
-const releases = positionals.length > 0 ? positionals : RELEASES
+const releases = positionals.length > 0 ? positionals : allReleases
+if (process.env.CEPHWIRE_SEED) console.log(`CEPHWIRE_SEED=${process.env.CEPHWIRE_SEED}`)
 
 for (const release of releases) {
   const { status, stdout, stderr } = spawnSync(join(root, 'tools/testing/ceph/install.sh'), [release], {

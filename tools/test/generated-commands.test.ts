@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
+import { releases } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { argumentTypes, signatureTable } from '../generate/commands/index.js'
 
@@ -7,7 +8,6 @@ const file = (path: string): Buffer => readFileSync(new URL(`../../packages/comm
 
 describe('the generated files of commands', () => {
   it('the generated types and signatures are up to date with the recorded command descriptions', () => {
-    const releases = ['pacific', 'reef', 'tentacle']
     const recorded = new Map(releases.map(name => [name, gunzipSync(file(`descriptions/${name}.json.gz`)).toString()]))
     const advice = 'run node tools/run.mjs generate/record-commands.mts none'
     expect(argumentTypes(recorded) === file('src/generated/arguments.ts').toString(), advice).to.equal(true)

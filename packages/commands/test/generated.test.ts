@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
+import { releases as releaseNames } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { custom } from '@cephwire/commands'
 import { matchBuiltinSignature } from '@cephwire/commands/internal'
@@ -12,10 +13,7 @@ import type { ArgDesc, CommandDescription } from '@cephwire/commands/argparse'
 
 const file = (path: string): Buffer => readFileSync(new URL(`../${path}`, import.meta.url))
 const recorded = new Map(
-  ['pacific', 'reef', 'tentacle'].map(release => [
-    release,
-    gunzipSync(file(`descriptions/${release}.json.gz`)).toString()
-  ])
+  releaseNames.map(release => [release, gunzipSync(file(`descriptions/${release}.json.gz`)).toString()])
 )
 const releases = [...recorded].map(([release, text]) => [release, parseDescriptions(text)] as const)
 

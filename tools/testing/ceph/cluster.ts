@@ -14,7 +14,7 @@ import { freePorts } from './ports.js'
 import type { Daemon, Finished, RunOptions } from './process.js'
 import { killOnExit, mustRun, run } from './process.js'
 import type { Program, Release } from './releases.js'
-import { cephInstalled, inside, prepareRoot } from './releases.js'
+import { cephInstalled, inside, isAtLeast, prepareRoot } from './releases.js'
 import { Shell } from './shell.js'
 import { until } from '../async.js'
 
@@ -117,7 +117,7 @@ export interface Cluster {
 /** Starts a real cluster on 127.0.0.1 and resolves when all its monitors are in quorum. */
 export async function startCluster(init: ClusterInit = {}): Promise<Cluster> {
   const release = init.release ?? 'pacific'
-  if (init.forKernel === true && release === 'tentacle') {
+  if (init.forKernel === true && isAtLeast(release, 'tentacle')) {
     init = {
       ...init,
       keyType: 'aes',

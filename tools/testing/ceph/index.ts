@@ -8,5 +8,14 @@ export { startLargeCluster } from './large.js'
 export { Monitor } from './monitor.js'
 export type { MonitorAddr, MonStatus } from './monitor.js'
 export type { Finished, RunOptions } from './process.js'
-export { cephInstalled, cephReleases, prepareRoot, releaseRoot, releases, releasesUnderTest } from './releases.js'
+export { releases } from './release-names.mjs'
+export {
+  cephInstalled,
+  cephReleases,
+  isAtLeast,
+  newestRelease,
+  prepareRoot,
+  releaseRoot,
+  releasesUnderTest
+} from './releases.js'
 export type { Program, Release } from './releases.js'

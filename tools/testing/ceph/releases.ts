@@ -4,18 +4,21 @@ import { join } from 'node:path'
 import type { Missing } from '../needs/index.js'
 import type { cephPrograms } from '../needs/optional.mjs'
 import { hasProgram } from '../needs/optional.mjs'
+import { releases } from './release-names.mjs'
 
-/**
- * The releases that tests know by name. `pacific` stands for the packages of the host (16.2 on Debian 12);
- * the others live in a Debian chroot each, see install.sh.
- */
-export type Release = 'pacific' | 'reef' | 'tentacle'
+/** The name of a release that the tests know. */
+export type Release = (typeof releases)[number]
 
 /** A program or Python binding of Ceph's that a test may need. `ceph` itself needs python3-rados. */
 export type Program = (typeof cephPrograms)[number] | 'python3-rbd' | 'python3-cephfs'
 
-/** Every release, oldest first. */
-export const releases: readonly Release[] = ['pacific', 'reef', 'tentacle']
+/** The newest release that the tests know. */
+export const newestRelease: Release = releases.at(-1)!
+
+/** Returns whether `release` is `first` or a later one, and so has the behaviour that `first` introduced. */
+export function isAtLeast(release: Release, first: Release): boolean {
+  return releases.indexOf(release) >= releases.indexOf(first)
+}
 
 /** Returns the root directory of a release: `/` for the host, otherwise its chroot. */
 export function releaseRoot(release: Release): string {

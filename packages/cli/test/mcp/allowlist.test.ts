@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { parseDescriptions, prefixOf } from '@cephwire/commands/argparse'
 import { validateCommand } from '@cephwire/commands/internal/argparse'
+import { newestRelease, releases } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { isPermitted, permit } from '../../src/mcp/allowlist.js'
 import type { CommandDescription } from '@cephwire/commands/argparse'
@@ -12,7 +13,7 @@ function recorded(release: string): readonly CommandDescription[] {
   return parseDescriptions(gunzipSync(readFileSync(file)))
 }
 
-const all = ['pacific', 'reef', 'tentacle'].flatMap(recorded)
+const all = releases.flatMap(recorded)
 const nameOf = ({ sig }: CommandDescription): string => prefixOf(sig).join(' ')
 
 /**
@@ -41,7 +42,7 @@ const refused = `
 `
 
 const found = (line: string): Parameters<typeof permit> => {
-  const found = validateCommand(recorded('tentacle'), line.split(' '))
+  const found = validateCommand(recorded(newestRelease), line.split(' '))
   if (found.command === undefined) throw new Error(found.advice.join('\n'))
   return [found.command, found.description]
 }

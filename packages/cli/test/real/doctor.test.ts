@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createConnection, createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { diagnose, problemOf } from '../support/doctor.js'
 import { temporaryDirectory } from '../support/files.js'
 import type { AddressInfo, Socket } from 'node:net'
@@ -30,8 +30,8 @@ async function startReadyCluster(init: Parameters<typeof startCluster>[0]): Prom
 }
 
 for (const release of releasesUnderTest()) {
-  const known = release === 'tentacle' ? AES256K : AES
-  const unknown = release === 'tentacle' ? AES : AES256K
+  const known = isAtLeast(release, 'tentacle') ? AES256K : AES
+  const unknown = isAtLeast(release, 'tentacle') ? AES : AES256K
 
   for (const auth of ['cephx', 'none'] as const) {
     describeWithCeph(`cephwire doctor on a healthy cluster (${release}, auth ${auth})`, { release }, () => {
@@ -347,7 +347,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    if (release === 'tentacle') {
+    if (isAtLeast(release, 'tentacle')) {
       it('the key rotation that `cephwire doctor` suggests fixes a key whose type is no longer allowed', async () => {
         const cluster = await startCluster({ release, monitors: 1, settings: { mon_auth_allow_insecure_key: 'true' } })
         try {

@@ -3,7 +3,7 @@ import { decode } from '@cephwire/codec'
 import { crushMapCodec, crushMapToJson, osdMapObjectToPg, osdMapPgToOsds } from '@cephwire/maps'
 import { connect as connectToMonitors } from '@cephwire/mon-client'
 import { connect } from '@cephwire/rados'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
 import { tap } from '../support/tap.js'
@@ -13,9 +13,9 @@ import type { Cluster } from '@cephwire/testing/ceph'
 
 const NAMES = Array.from({ length: 100 }, (_, i) => `object ${i}`)
 
-/** Releases under test that support MSR CRUSH rules, which were added in Squid. */
-const haveMsr = ['tentacle']
 const releases = releasesUnderTest()
+/** Releases under test that support MSR CRUSH rules, which were added in Squid. */
+const haveMsr = releases.filter(release => isAtLeast(release, 'tentacle'))
 
 for (const release of releases.filter(release => !haveMsr.includes(release))) {
   describeWithCeph(`a cluster without MSR rule support (${release})`, { release }, () => {
@@ -37,7 +37,7 @@ for (const release of releases.filter(release => !haveMsr.includes(release))) {
   })
 }
 
-for (const release of releases.filter(release => haveMsr.includes(release))) {
+for (const release of haveMsr) {
   const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd'] as const
   describeWithCeph(`a cluster with a pool on an MSR rule (${release})`, { release, programs }, () => {
     let cluster: Cluster

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { run } from '@cephwire/cli'
 import { until } from '@cephwire/testing/async'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { Tmux } from '@cephwire/testing/screens'
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
@@ -80,7 +80,7 @@ for (const release of releasesUnderTest()) {
           const unreachable = new RegExp(`\\b${stopped} +unreachable for \\d+s`)
           // A new Tentacle cluster waits a minute before it raises MON_DOWN, regardless of the settings.
           const hasMonDown = (text: string): boolean =>
-            release === 'tentacle' || text.includes(`1/3 mons down, quorum ${left.join(',')}`)
+            isAtLeast(release, 'tentacle') || text.includes(`1/3 mons down, quorum ${left.join(',')}`)
           const text = await untilScreen(
             tmux,
             'the monitor that is down',

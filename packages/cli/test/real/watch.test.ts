@@ -1,5 +1,5 @@
 import { run } from '@cephwire/cli'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { fakeIo } from '../support/io.js'
 import { tap } from '../support/tap.js'
@@ -101,7 +101,7 @@ for (const release of releasesUnderTest()) {
     })
 
     // A new Tentacle cluster does not raise MON_DOWN for minutes.
-    if (release === 'tentacle') return
+    if (isAtLeast(release, 'tentacle')) return
 
     it('`cephwire watch health` reports MON_DOWN when a monitor is killed', async () => {
       const [, , c] = cluster.monitors

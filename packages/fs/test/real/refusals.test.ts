@@ -3,6 +3,7 @@
 */
 import { promisify } from 'node:util'
 import { rejection, until } from '@cephwire/testing/async'
+import { isAtLeast } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { describeWithTestbed } from './fixture.js'
 
@@ -62,7 +63,7 @@ describeWithTestbed(testbed => {
     }
 
     // Directories that ignore case are new in Tentacle.
-    if (testbed.release === 'tentacle') {
+    if (isAtLeast(testbed.release, 'tentacle')) {
       it('a directory that ignores case is listed and read by the names of its users, and changes in it are refused', async () => {
         const { libcephfs } = testbed
         const { fs, dir } = await testbed.begin()

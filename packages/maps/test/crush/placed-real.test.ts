@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { decode, encode } from '@cephwire/codec'
 import { crushDoRule, crushMapCodec } from '@cephwire/maps'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { seeds, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { commandOf, innerDir } from '../support/real.js'
@@ -56,7 +56,7 @@ for (const release of releasesUnderTest()) {
         name => [name, decode(crushMapCodec, readVector(name))] as const
       )
     ]
-    const msr = release === 'tentacle' ? seeds(maps) : []
+    const msr = isAtLeast(release, 'tentacle') ? seeds(maps) : []
     for (const [name, map] of [
       ...given,
       ...msr.map(seed => [`random map ${seed} with MSR rules`, withMsrRules(seed)] as const)

@@ -11,7 +11,7 @@ import {
   osdMapPgToOsds,
   osdMapToJson
 } from '@cephwire/maps'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { parseJson } from '@cephwire/testing/encoding'
 import { sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
@@ -164,7 +164,7 @@ for (const release of releasesUnderTest()) {
     it(`osdmaps of a real cluster match "ceph osd dump", and can be rebuilt from incrementals after ${changes} changes`, async () => {
       const cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
       try {
-        const rows = [setupCommands, ...placements, ...(release === 'tentacle' ? loads : [])]
+        const rows = [setupCommands, ...placements, ...(isAtLeast(release, 'tentacle') ? loads : [])]
         const many = Array.from({ length: changes }, (_, n) => change(n))
         const dumps = await runCommands(cluster, [...rows.flatMap(row => [...row, 'osd dump']), ...many])
         expect(dumps).to.have.length(rows.length)

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { AuthMethodRejectedError } from '@cephwire/auth'
 import { BannerError, ConModeError, ConnectionFaultError } from '@cephwire/messenger'
 import { ConfigError, MonHuntError, connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { scaleTimeout } from '@cephwire/testing/time'
 import { FsidMismatchError } from '../../src/errors.js'
 import { expectNoSecret } from '../support/canary.js'
@@ -149,10 +149,10 @@ for (const release of releasesUnderTest()) {
       })
     })
 
-    const keyTypes = release === 'tentacle' ? (['aes256k'] as const) : (['aes'] as const)
+    const keyTypes = isAtLeast(release, 'tentacle') ? (['aes256k'] as const) : (['aes'] as const)
     for (const keyType of keyTypes) {
       it(`the client authenticates with an ${keyType} key in every connection mode`, async () => {
-        await withCluster(release === 'tentacle' ? { keyType } : {}, async cluster => {
+        await withCluster(isAtLeast(release, 'tentacle') ? { keyType } : {}, async cluster => {
           expect(Buffer.from(cluster.adminKey, 'base64')[0]).to.equal(keyType === 'aes256k' ? 2 : 1)
           for (const msMode of ['legacy', 'crc', 'secure'] as const) {
             const client = await connect({ conf: cluster.conf, msMode })
@@ -163,7 +163,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    if (release === 'tentacle') {
+    if (isAtLeast(release, 'tentacle')) {
       it('connect() with an aes key rejects with EACCES, like the ceph CLI, when the cluster allows only aes256k keys', async () => {
         await withCluster({ keyType: 'aes' }, async cluster => {
           const error = await rejection(connect({ conf: cluster.conf }))

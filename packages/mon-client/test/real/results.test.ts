@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect, custom } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { moduleCalls, MODULES, prepareModules, SETTINGS } from './support/module-calls.js'
 import type { CommandResults } from '@cephwire/commands'
@@ -168,7 +168,7 @@ for (const release of releasesUnderTest()) {
       await mon.command('health mute OSD_DOWN 1h --sticky')
       await mon.command('fs mirror enable home')
       await mon.command('fs mirror peer_add home 01234567-89ab-cdef-0123-456789abcdef client.mirror@remote home')
-      if (release === 'tentacle') {
+      if (isAtLeast(release, 'tentacle')) {
         await mon.command('osd pool set data read_ratio 70')
         await mon.command('mgr module force disable balancer --yes-i-really-mean-it')
       }

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
-import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
+import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import type { MonClient, MonClientStatus } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/testing/ceph'
 
@@ -71,7 +71,7 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
 }
 
 /** Releases that have `auth wipe-rotating-service-keys` and auth_epoch in the monmap. */
-const releases = releasesUnderTest().filter(release => release === 'tentacle')
+const releases = releasesUnderTest().filter(release => isAtLeast(release, 'tentacle'))
 
 for (const release of releases) {
   describeWithCeph(`service key rotation (${release})`, { release, programs: ['ceph-mon', 'ceph-mgr'] }, () => {

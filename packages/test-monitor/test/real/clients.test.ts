@@ -1,4 +1,4 @@
-import { describeWithCeph, releasesUnderTest } from '@cephwire/testing/ceph'
+import { describeWithCeph, isAtLeast, releasesUnderTest } from '@cephwire/testing/ceph'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
 import { RealClient } from './real-client.js'
@@ -230,5 +230,5 @@ function clientTests(release: Release, mode: MsMode, keyType: 'aes' | 'aes256k' 
 
 for (const release of releasesUnderTest()) {
   for (const mode of ['legacy', 'crc', 'secure'] as const) clientTests(release, mode)
-  if (release === 'tentacle') clientTests(release, 'secure', 'aes256k')
+  if (isAtLeast(release, 'tentacle')) clientTests(release, 'secure', 'aes256k')
 }

@@ -1,5 +1,5 @@
 import { run } from '@cephwire/cli'
-import { describeWithCeph, releasesUnderTest } from '@cephwire/testing/ceph'
+import { describeWithCeph, isAtLeast, releasesUnderTest } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { sampled } from '@cephwire/testing/sweep'
 import { fakeIo } from '../../support/io.js'
@@ -144,7 +144,7 @@ for (const release of releasesUnderTest()) {
 
     async function transcriptOf(script: readonly string[], pool: string): Promise<readonly string[]> {
       const transcript: string[] = []
-      for (const line of script.filter(line => !line.startsWith('+') || release === 'tentacle')) {
+      for (const line of script.filter(line => !line.startsWith('+') || isAtLeast(release, 'tentacle'))) {
         const words = line
           .replace(/^[!+] /, '')
           .replaceAll('POOL', pool)
