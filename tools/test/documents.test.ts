@@ -13,7 +13,7 @@ const documents = new Map([
 ])
 
 describe('installation instructions', () => {
-  for (const [document, text] of documents) {
+  for (const [document, text] of [...documents].filter(([, text]) => programsOf(text).length > 0)) {
     it(`${document} installs every package that its programs import`, () => {
       for (const program of programsOf(text)) {
         expect(installedBy(text.slice(0, text.indexOf(program)))).to.include.members(packagesOf(program))
