@@ -24,6 +24,7 @@ describe('Message decoders on malformed input', () => {
       }
     })
 
+    if (fromHex(hex).length < 4) continue
     it(`decoding ${codec.name} with a length field of 0xffffffff throws only CodecError`, () => {
       const front = fromHex(hex)
       for (let at = 0; at + 4 <= front.length; at++) {

@@ -41,9 +41,12 @@ describe('samples', () => {
         expect(decodeFront(codec, { ...header, front })).to.deep.equal(value)
       })
 
+      const cuts = [...everyTruncation(front)].filter(
+        cut => optionalTail[codec.name]?.(cut.length, front.length) !== true
+      )
+      if (cuts.length === 0) return
       it(`${codec.name} rejects every truncated front with a CodecError`, () => {
-        for (const cut of everyTruncation(front)) {
-          if (optionalTail[codec.name]?.(cut.length, front.length) === true) continue
+        for (const cut of cuts) {
           const decodeCut = (): unknown =>
             decodeFront(codec, { version: codec.headVersion, compatVersion: 0, front: cut })
           expect(decodeCut, `${cut.length} bytes`).to.throw(CodecError)

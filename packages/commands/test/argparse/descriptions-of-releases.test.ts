@@ -86,6 +86,8 @@ for (const release of ['pacific', 'reef', 'tentacle']) {
       expect([...types].sort()).to.deep.equal(checkedTypes)
     })
 
+    // Not every release describes obsolete commands.
+    if (obsolete.length === 0) return
     it(`validateCommand() never selects one of the ${obsolete.length} obsolete commands`, () => {
       for (const { sig } of obsolete) {
         const result = validateCommand(descriptions, callByPosition(sig, seeded(1)).words)
