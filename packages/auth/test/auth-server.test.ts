@@ -233,12 +233,12 @@ for (const keyType of keyTypes) {
       const mon = createMon(keyType)
       const authenticator = client(mon, new TicketStore())
       const { session } = authenticated(mon, authenticator)
-      const mgrTicket = authenticator.tickets.get(ServiceId.Mgr)!
-      await mon.clock.advance(0.8 * HOUR)
-      renew(session, authenticator)
-      // The old ticket stays due, as if the monitors had stopped issuing mgr tickets.
-      authenticator.tickets.add([mgrTicket])
+      // The other tickets are renewed one second before all become due.
+      await mon.clock.advance(0.75 * HOUR - 1000)
+      const others = [ServiceId.Mon, ServiceId.Mds, ServiceId.Osd]
+      authenticator.renewed(session.message({ protocol: 2, payload: authenticator.renewal(others)! }).payload)
       await mon.clock.advance(59_999)
+      expect(authenticator.tickets.needsRenewal(mon.clock.now())).to.deep.equal([ServiceId.Mgr])
       expect(authenticator.renewal()).to.equal(undefined)
       await mon.clock.advance(1)
       expect(authenticator.renewal()).to.be.instanceOf(Uint8Array)
