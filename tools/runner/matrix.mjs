@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { clusterJobs, isReal, testFilesOf } from './jobs.mjs'
 import { parseCommandLine, runJobs } from './run.mjs'
 import { root } from '@cephwire/build/workspace.mjs'
-import { releases as allReleases } from '@cephwire/testing/ceph/release-names.mjs'
+import { releases as allReleases } from '@cephwire/testing/ceph/releases'
 
 /** The packages whose tests with Ceph follow `CEPHWIRE_RELEASES`. */
 const PACKAGES = ['maps', 'commands', 'mon-client', 'rados', 'rbd', 'fs', 'cli', 'test-monitor']

@@ -8,7 +8,6 @@ export { startLargeCluster } from './large.js'
 export { Monitor } from './monitor.js'
 export type { MonitorAddr, MonStatus } from './monitor.js'
 export type { Finished, RunOptions } from './process.js'
-export { releases } from './release-names.mjs'
 export {
   cephInstalled,
   cephReleases,
@@ -16,6 +15,7 @@ export {
   newestRelease,
   prepareRoot,
   releaseRoot,
+  releases,
   releasesUnderTest
 } from './releases.js'
 export type { Program, Release } from './releases.js'

@@ -4,7 +4,12 @@ import { join } from 'node:path'
 import type { Missing } from '../needs/index.js'
 import type { cephPrograms } from '../needs/optional.mjs'
 import { hasProgram } from '../needs/optional.mjs'
-import { releases } from './release-names.mjs'
+
+/**
+ * The releases that are tested and recorded, oldest first. `pacific` stands for the packages of the host (16.2 on Debian 12);
+ * the others live in a Debian chroot each, see install.sh. .ci/run reads the last name from the line below.
+ */
+export const releases = ['pacific', 'reef', 'tentacle'] as const
 
 /** The name of a release that the tests know. */
 export type Release = (typeof releases)[number]
