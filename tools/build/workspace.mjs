@@ -62,6 +62,7 @@ export const WITHOUT_REAL_CEPH = ['--ignore', '**/real/**', '--ignore', '**/*rea
  * Runs Node with inherited output and resolves to the exit code.
  * @param {string[]} args
  * @param {{ cwd?: string, env?: Record<string, string> }} options
+ * @returns {Promise<number>}
  */
 export async function node(args, options = {}) {
   const env = { ...process.env, NX_DAEMON: 'false', NX_TUI: 'false', ...options.env }
