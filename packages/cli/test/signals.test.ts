@@ -1,6 +1,8 @@
 import { execFileSync, spawn } from 'node:child_process'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { open } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { describeWith } from '@cephwire/testing/needs'
@@ -36,25 +38,24 @@ describeWith('a signal', ['POSIX'], () => {
     ['stdin', 4]
   ] as const) {
     it(`after a SIGHUP without a terminal, a command that goes on to read ${input} exits with ${exitCode}`, async () => {
-      const [conf, fifo] = [file(`conf of ${input}`), file(`fifo of ${input}`)]
-      execFileSync('mkfifo', [conf, fifo])
+      const fifo = file(`fifo of ${input}`)
+      execFileSync('mkfifo', [fifo])
+      const producer = await open(fifo, 'r+')
       const cluster = await createTestMonitor({ osds: 1 })
       cluster.state.osdmap.addPool('data')
       const path = { 'a file': file('data', 'data'), 'a named pipe': fifo, stdin: '-' }[input]
       const args = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
-      const put = ['rados', '-c', conf, '--key', cluster.adminKey, '-p', 'data', 'put', 'a', path]
+      const put = ['rados', '-c', await cluster.writeConf(dirname(fifo)), '-p', 'data', 'put', 'a', path]
       const child = spawn(process.execPath, [...args, ...put])
-      const closed = once(child, 'close')
-      const producer = await open(fifo, 'r+')
-      // The command reads its configuration before its input.
-      const configuration = await open(conf, 'w')
-      child.kill('SIGHUP')
-      child.stdin.end('cut')
-      await configuration.writeFile(`[global]\nmon_host = ${cluster.monHost}\n`).finally(() => configuration.close())
-      expect(await closed.finally(() => Promise.all([producer.close(), cluster.destroy()]))).to.deep.equal([
-        exitCode,
-        null
-      ])
+      // The command connects before it opens its input.
+      const hangUp = (): void => {
+        unsubscribe('net.server.socket', hangUp)
+        child.kill('SIGHUP')
+        child.stdin.end('cut')
+      }
+      subscribe('net.server.socket', hangUp)
+      const closed = await once(child, 'close').finally(() => Promise.all([producer.close(), cluster.destroy()]))
+      expect(closed).to.deep.equal([exitCode, null])
     })
   }
 

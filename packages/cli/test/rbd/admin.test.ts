@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream'
 import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/rados'
-import { Image, Rbd } from '@cephwire/rbd'
+import { Image } from '@cephwire/rbd'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { until } from '@cephwire/testing/async'
 import { expect } from 'chai'
@@ -118,26 +118,26 @@ describe('cephwire rbd: arguments, errors and administration', () => {
     await script('rm orphans/lost')
   })
 
-  for (const [what, remove] of [
-    ['a snapshot of a clone', 'snap rm orphans/clone@s'],
-    ['an image', 'rm orphans/gone']
+  for (const [what, removal, gone] of [
+    ['a snapshot of a clone', 'snap rm orphans/clone@s', 'clone@s'],
+    ['an image', 'rm orphans/other', 'other']
   ] as const) {
     it(`\`cephwire rbd ls -l\` succeeds if ${what} is removed while it runs`, async () => {
-      await script('create orphans/base -s 1', 'snap create orphans/base@s', 'create orphans/gone -s 1')
+      await script('create orphans/base -s 1', 'snap create orphans/base@s', 'create orphans/other -s 1')
       await script('clone orphans/base@s orphans/clone --rbd-default-clone-format 2', 'snap create orphans/clone@s')
-      const [method, original] =
-        what === 'an image' ? (['open', Rbd.prototype] as const) : (['listLockers', Image.prototype] as const)
-      const call = Reflect.get(original, method) as (...args: unknown[]) => Promise<unknown>
-      let removed: Promise<unknown> | undefined
-      Reflect.set(original, method, async function (this: unknown, ...args: unknown[]) {
-        removed ??= Promise.resolve().then(() => Reflect.set(original, method, call) && script(remove))
-        await removed
-        return call.apply(this, args)
-      })
-      const listing = await script('ls -l orphans')
-      expect(listing).to.include('\nclone ').and.not.to.include(remove.split('/')[1])
+      // The removal comes after the image has been opened.
+      const listLockers = Reflect.get(Image.prototype, 'listLockers')
+      Image.prototype.listLockers = async function (options) {
+        if (gone.startsWith(this.name)) {
+          Image.prototype.listLockers = listLockers
+          await script(removal)
+        }
+        return listLockers.call(this, options)
+      }
+      const listing = await script('ls -l orphans').finally(() => (Image.prototype.listLockers = listLockers))
+      expect(listing).to.include('\nclone ').and.not.to.include(gone)
       await script('snap purge orphans/clone', 'rm orphans/clone', 'snap purge orphans/base', 'rm orphans/base')
-      await rbd('rm orphans/gone')
+      await rbd('rm orphans/other')
     })
   }
 
