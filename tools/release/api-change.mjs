@@ -41,10 +41,12 @@ export function apiChange(git, tag, { name, version, directory, exports }) {
   }
   const changed = [...released.keys()].find(entry => released.get(entry) !== currentReport(entry))
   if (changed === undefined) return { needed: 'patch' }
-  const removed = removedMembers(released, entry =>
-    isPublic({ name: entry }) ? new Set(['*']) : releasedImports(git, tag, { name, version }, entry)
-  )
-  if (removed.length > 0) return { needed: 'major', reason: `no longer has ${removed.slice(0, 5).join(', ')}` }
+  const program = loadReports(released)
+  for (const entry of released.keys()) {
+    const used = isPublic({ name: entry }) ? new Set(['*']) : releasedImports(git, tag, { name, version }, entry)
+    const removed = removedMembers(program, entry, used)
+    if (removed.length > 0) return { needed: 'major', reason: `no longer has ${removed.slice(0, 5).join(', ')}` }
+  }
   return { needed: 'minor', reason: `has changed api/${reportName(changed)}` }
 }
 
@@ -77,12 +79,12 @@ function loadReports(released) {
 const nameOf = ({ name }) => name.replace(/@\d+$/, '')
 
 /**
- * Returns the paths of the exports and members that the current reports lack, such as `OsdMap.poolMax`.
- * @param {Map<string, string>} released reports by entry point
- * @param {(entry: string) => Set<string>} namesInUse returns the exports to compare; `*` stands for all
+ * Returns the paths of the exports and members that the current report of an entry point lacks, such as `OsdMap.poolMax`.
+ * @param {ts.Program} program the result of `loadReports()`
+ * @param {string} entry
+ * @param {Set<string>} used the exports to compare; `*` stands for all
  */
-function removedMembers(released, namesInUse) {
-  const program = loadReports(released)
+function removedMembers(program, entry, used) {
   const checker = program.getTypeChecker()
 
   /** @param {string} path */
@@ -123,12 +125,9 @@ function removedMembers(released, namesInUse) {
 
   const removed = []
   const compared = new Set()
+  const usedExports = exportsOf(`/old/${entry}.d.ts`).filter(({ name }) => used.has('*') || used.has(name))
   // Breadth first, so that a member is reported by its shortest path.
-  const queue = [...released.keys()].map(entry => {
-    const used = namesInUse(entry)
-    const old = exportsOf(`/old/${entry}.d.ts`).filter(({ name }) => used.has('*') || used.has(name))
-    return { path: '', old, current: exportsOf(`/new/${entry}.d.ts`) }
-  })
+  const queue = [{ path: '', old: usedExports, current: exportsOf(`/new/${entry}.d.ts`) }]
   for (const { path, old, current } of queue) {
     for (const symbol of old) {
       const declaration = symbol.declarations?.[0]
