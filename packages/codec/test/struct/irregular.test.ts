@@ -22,6 +22,12 @@ describe('irregular fields', () => {
     }
   })
 
+  it('a selector that returns neither a boolean nor a wire type fails the decoding', () => {
+    const types = [u8]
+    const type = record({ kind: u8, value: u8 }, { irregular: () => ({ value: ({ kind }) => types[kind]! }) })
+    expect(() => decode(type, Uint8Array.of(1, 0))).to.throw('The preceding fields select no encoding')
+  })
+
   it('a selector does not add a field to a version that lacks it', () => {
     expect(decode(entry, fromHex('0101 02000000 05 01'))).to.deep.equal({ op: 5, a: 1, b: 9 })
   })
