@@ -31,7 +31,7 @@ export interface RadosOptions extends MonClientOptions, Optional<ThrottleLimits>
   readonly timeout?: number | undefined
   /**
    * Makes ops wait out a stall, as a mount does: a full or paused pool, an inactive PG, or a reply that is 20 s late while at
-   * least 1 MiB is in flight, as on a slow link. Called several times a second
+   * least 1 MiB has been in flight for 10 s, as on a slow link. Called several times a second
    * while the stall lasts, and must not throw. As long as it returns true, the default timeout does not run. A `timeout` or a
    * rados_osd_op_timeout that is set still applies.
    */

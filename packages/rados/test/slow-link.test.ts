@@ -76,6 +76,21 @@ describe('A client on a narrow link', () => {
     expect(stalls).to.deep.equal([])
   })
 
+  it('with onStall, a small op on a frozen OSD times out after 30 s while another OSD completes large writes', async () => {
+    const pool = await time.run(start({ onStall }))
+    await time.run(cluster.addOsd())
+    cluster.state.osdmap.addPool('busy', { size: 1, pgNum: 1 })
+    cluster.state.osdmap.change({ newPgTemp: new Map(Object.entries({ '1.0': [0], '2.0': [1] })) })
+    const busy = await time.run(rados.openPool('busy'))
+    cluster.osd(0).faults = { silent: true }
+    const write = async (): Promise<void> => {
+      for (let i = 0; i < 8; i++) await busy.writeFull('large', Buffer.alloc(MiB))
+    }
+    const written = write()
+    expect(await time.measure(rejection(pool.stat('small'), RadosTimeoutError))).to.be.within(30_000, 30_200)
+    await time.run(written)
+  })
+
   for (const [size, seconds] of [
     [4096, 30],
     [4 * MiB, 60]

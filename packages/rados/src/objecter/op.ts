@@ -225,7 +225,7 @@ export const causeBehind = (earlier: TimeoutCause): TimeoutCause =>
   earlier.reason === 'slow' ? { ...earlier, hint: `earlier ops are still in flight, ${UNSENT}` } : earlier
 
 /** Number of bytes in flight from which they can explain a missing reply. Fewer take 4 s at 2 Mbit/s. */
-const BULK_BYTES = 1024 * 1024
+export const BULK_BYTES = 1024 * 1024
 
 /**
  * Returns the diagnosis of an op on a connected OSD while much data is in flight, and otherwise undefined. Bytes in the buffers of the

@@ -7,7 +7,7 @@
   A bulk transfer over a slow link counts as a stall too, because it has more data in flight than the link carries within a timeout.
 */
 import { HELD } from './held-ops.js'
-import { bulkCauseOf, timeoutCauseOf } from './op.js'
+import { BULK_BYTES, bulkCauseOf, timeoutCauseOf } from './op.js'
 import type { TimeoutCause, TimeoutReason } from '../errors.js'
 import type { Op } from './op.js'
 
@@ -25,12 +25,13 @@ export class Stalls {
 
   /** Looks for a stall among the ops in flight. Called before each deadline check. */
   check(inFlight: Iterable<Op>, now: number): void {
-    const ops = [...inFlight].filter(({ request }) => request.onStall !== undefined)
+    const all = [...inFlight]
+    const ops = all.filter(({ request }) => request.onStall !== undefined)
     const stalled = ops.find(isStalled)
     this.#startedAt = stalled === undefined ? Infinity : Math.min(this.#startedAt, now)
     const slow = ops.find(op => now - op.submittedAt >= SLOW_OP_MS && bulkCauseOf(op) !== undefined)
     if (now - this.#startedAt >= MIN_STALL_MS) this.#report(stalled!, timeoutCauseOf(stalled!), now)
-    else if (slow !== undefined) this.#report(slow, bulkCauseOf(slow)!, now)
+    else if (slow !== undefined && lateBytes(all, now) >= BULK_BYTES) this.#report(slow, bulkCauseOf(slow)!, now)
     for (const op of ops) op.deadline = Math.max(op.deadline, this.waitedAt + op.request.timeout)
   }
 
@@ -38,6 +39,13 @@ export class Stalls {
     if (request.onStall!(cause)) this.waitedAt = now
   }
 }
+
+/** Returns the bytes in flight whose ops are well overdue. The ops that healthy OSDs keep completing do not explain a late reply. */
+const lateBytes = (ops: readonly Op[], now: number): number =>
+  ops.reduce(
+    (sum, op) => (op.state !== 'throttled' && now - op.submittedAt >= SLOW_OP_MS / 2 ? sum + op.budget : sum),
+    0
+  )
 
 function isStalled(op: Op): boolean {
   if (op.state !== 'blocked' && op.state !== 'backoff') return false
