@@ -18,15 +18,22 @@ export function cat(context: CephfsContext): Promise<void> {
   return forEachPath(context, context.args, path => {
     let bytes = 0
     const copy = async (): Promise<void> => {
+      const file = await fs.open(path, 'r', undefined, op)
+      let size: number | undefined
       try {
-        for await (const chunk of fs.createReadStream(path, op) as AsyncIterable<Uint8Array>) {
+        for await (const chunk of file.createReadStream({ ...op, autoClose: false }) as AsyncIterable<Uint8Array>) {
+          // The stream follows a file that grows, and over a distant link may never reach its end. A single chunk needs no stat.
+          if (bytes > 0) size ??= (await file.stat(op)).size
           await printData(io, chunk)
           bytes += chunk.length
+          if (bytes >= (size ?? Infinity)) break
         }
       } catch (error) {
         // As in Node, this error of a read has no path.
         if ((error as NodeJS.ErrnoException).code !== 'EISDIR') throw error
         throw new ToolError(`${path} is a directory`, { exitCode: Errno.EISDIR })
+      } finally {
+        await file.close(op)
       }
     }
     if (io.stdout.isTTY === true || flags.noProgress === true) return copy()

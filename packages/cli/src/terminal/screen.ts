@@ -59,9 +59,11 @@ export class Terminal {
   }
 
   /** Creates a Terminal, or returns undefined if stdout is not a TTY or TERM is `dumb`. */
-  static of({ stdin, stdout, env }: Io, events: TerminalEvents): Terminal | undefined {
+  static of(io: Io, events: TerminalEvents): Terminal | undefined {
+    // Only a terminal opens stdin: a command that has opened a pipe no longer ignores SIGHUP.
+    const { stdout, env } = io
     if (env['TERM'] === 'dumb') return undefined
-    return isTtyOutput(stdout) ? new Terminal(stdout, isTtyInput(stdin) ? stdin : undefined, events) : undefined
+    return isTtyOutput(stdout) ? new Terminal(stdout, isTtyInput(io.stdin) ? io.stdin : undefined, events) : undefined
   }
 
   private constructor(output: TtyOutput, input: TtyInput | undefined, events: TerminalEvents) {

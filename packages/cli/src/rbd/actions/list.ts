@@ -1,4 +1,4 @@
-import { forEachConcurrent } from '@cephwire/internal'
+import { forEachConcurrent, systemClock } from '@cephwire/internal'
 import { printStderr } from '../../io.js'
 import { textTable } from '../../terminal/text-table.js'
 import { formatBytes } from '../../terminal/units.js'
@@ -11,6 +11,8 @@ import type { RbdContext } from '../context.js'
 
 /** Number of images that are inspected at a time. Each takes a few small reads. */
 const IMAGE_CONCURRENCY = 64
+/** Time in milliseconds that another client gets to write the header of a new image, or to unlist a removed one. */
+const RETRY_DELAY_MS = 1000
 
 export async function all<T>(items: AsyncIterable<T>): Promise<readonly T[]> {
   const found: T[] = []
@@ -145,9 +147,10 @@ export async function forEachImage<Listed extends ListedImage, T>(
     }
   }
   await forEachConcurrent(images, listed => attempt(listed, { isLast: false }), IMAGE_CONCURRENCY)
-  // An image or a snapshot was removed meanwhile, or an image has lost its header or its parent. Only the last two are still
-  // listed and fail again.
+  // Another client is creating or removing an image or a snapshot, or an image has lost its header or its parent. After a pause,
+  // only the last two are still listed and fail again.
   if (missing.length > 0) {
+    await systemClock.sleep(RETRY_DELAY_MS, op)
     const remaining = new Set((await list()).map(({ id, name }) => id || name))
     const retried = missing.filter(({ id, name }) => remaining.has(id || name))
     await forEachConcurrent(retried, listed => attempt(listed, { isLast: true }), IMAGE_CONCURRENCY)

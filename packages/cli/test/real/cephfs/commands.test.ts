@@ -71,6 +71,15 @@ fs.shutdown()`)
       expect(await text(stdout)).to.equal(`b'file 1' ${large.length}\n`)
     })
 
+    it('cat ends although the file grows after each chunk', async () => {
+      await write('/log', 'line\n')
+      const logger = await connect({ conf: cluster.conf })
+      const io = fakeIo()
+      const print = io.stdout.write.bind(io.stdout)
+      io.stdout.write = (bytes, done) => logger.appendFile('/log', 'line\n').then(() => print(bytes, done), done)
+      expect(await cephfs('cat /log', 0, io).finally(() => logger.close())).to.match(/^(line\n){1,4}$/)
+    })
+
     it('owners, modes, times and hard links survive sync put --archive and get --archive', async () => {
       writeTree(local('db'), { data: 'x', link: '-> data', shared: {}, tmp: {} })
       fs.linkSync(local('db/data'), local('db/shared/twin'))
