@@ -1,6 +1,5 @@
 import { ServiceId } from '@cephwire/auth'
 import { Errno } from '@cephwire/codec'
-import { custom } from '@cephwire/mon-client'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { FakeDaemon } from './daemons/support/fake-daemon.js'
@@ -33,6 +32,7 @@ describe('A client whose monitors are slow', () => {
         remote,
         chunks: chunks(),
         write: bytes => transport.write(bytes),
+        end: () => transport.end!(),
         destroy: cause => transport.destroy(cause)
       }
     }
@@ -46,14 +46,10 @@ describe('A client whose monitors are slow', () => {
   })
 
   it('a reply that takes a minute to arrive completes on its session, although calls time out behind it', async () => {
-    world.cluster.commands.register({
-      signature: 'long',
-      perm: 'r',
-      handler: () => ({ output: 'x'.repeat(2 ** 21) })
-    })
+    world.cluster.state.configKey.set('long', 'x'.repeat(2 ** 21))
     const { monitor } = mon.session!
     const started = world.clock.now()
-    const reply = mon.command(custom({ prefix: 'long' }), { timeout: 0 })
+    const reply = mon.command({ prefix: 'config-key get', key: 'long' }, { timeout: 0 })
     await world.clock.advance(5000)
     await run(rejection(mon.getVersion('monmap', { timeout: 3000 })))
     await run(reply)
@@ -94,6 +90,7 @@ describe('A client whose monitors are slow', () => {
   it('destroy() with a call in flight does not wait for a frozen monitor', async () => {
     for (const to of world.cluster.monitors.flatMap(({ bindAddrs }) => bindAddrs)) world.network.fault('stall', { to })
     const call = rejection(mon.command({ prefix: 'fsid' }))
+    await world.clock.advance(100)
     await world.clock.run(Promise.all([mon.destroy(), call]), 10)
     world.network.heal()
   })

@@ -1,19 +1,12 @@
 import { buffer } from 'node:stream/consumers'
-import { setTimeout } from 'node:timers/promises'
-import { systemClock } from '@cephwire/internal'
-import { createMemoryNetwork } from '@cephwire/messenger/testing'
-import { connect } from '@cephwire/rados'
-import { Rbd } from '@cephwire/rbd'
-import { createTestMonitor } from '@cephwire/test-monitor'
+import { setImmediate, setTimeout } from 'node:timers/promises'
 import { expectStoppedByDestroy } from '@cephwire/testing/api-rules'
 import { rejection } from '@cephwire/testing/async'
-import { useSimulatedTime } from '@cephwire/testing/time'
+import { stepTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { KiB, useFixture } from './support/fixture.js'
 import { collect, diffOf, fill, historyOf, streamOf } from './support/transfer.js'
-import type { Rados } from '@cephwire/rados'
 import type { Image } from '@cephwire/rbd'
-import type { TestCluster } from '@cephwire/test-monitor'
 
 const OBJECT = 4 * KiB
 const SIZE = 12 * OBJECT
@@ -72,61 +65,61 @@ describe('Image#destroy() during a long call', () => {
   }
 })
 
-describe('Image#destroy() on a distant cluster', () => {
-  const time = useSimulatedTime()
-  let cluster: TestCluster
-  let rados: Rados
-  let rbd: Rbd
-  const data = Buffer.alloc(256 * KiB, 1)
+describe('Image#destroy() during writes and copies', () => {
+  let restoreTime: () => void
+  before(() => void (restoreTime = stepTime(2)))
+  after(() => restoreTime())
+  const f = useFixture()
 
-  async function start(): Promise<void> {
-    const network = createMemoryNetwork({ clock: systemClock, random: () => 0.5, latency: [20, 20] })
-    cluster = await createTestMonitor({ osds: 1, listen: network.listen })
-    cluster.state.osdmap.addPool('rbd', { size: 1, pgNum: 1 })
-    rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey, dial: network.dial, msMode: 'crc' })
-    rbd = new Rbd(rados)
-    await rbd.create('rbd/disk', data.length, { objectSize: 128 * KiB })
+  async function openNew(size: number, objectSize?: number): Promise<Image> {
+    await f.rbd.create('rbd/disk', size, { objectSize })
+    return f.rbd.open('rbd/disk', { writable: true })
   }
-  beforeEach(() => time.run(start()))
-  afterEach(() => time.run(rados.destroy().then(() => cluster.destroy())))
 
   async function lockersAfterDestroy(image: Image): Promise<unknown> {
     await image.destroy()
-    await systemClock.sleep(5000)
-    return (await (await rbd.open(image.spec)).listLockers()).lockers
+    return (await (await f.rbd.open(image.spec)).listLockers()).lockers
   }
 
   it('destroy() releases the lock if the caller reuses the buffer of a write as soon as that is rejected', async () => {
-    const image = await time.run(rbd.open('rbd/disk', { writable: true }))
-    await time.run(image.write(data))
-    const buffer = Buffer.from(data)
+    // More than a socket takes at once.
+    const buffer = Buffer.alloc(16 * KiB * KiB, 1)
+    const image = await openNew(buffer.length)
+    await image.write(buffer)
     const written = rejection(image.write(buffer)).then(() => buffer.fill(2))
-    await time.advance(1)
-    expect(await time.run(lockersAfterDestroy(image))).to.deep.equal([])
+    await setImmediate()
+    expect(await lockersAfterDestroy(image)).to.deep.equal([])
     await written
   })
 
   it('destroy() releases the lock if one write is partly stored and another has sent nothing', async () => {
-    const image = await time.run(rbd.open('rbd/disk', { writable: true }))
-    await time.run(image.write('x'))
-    // The first object exists, and the second has to be marked in the object map first.
-    const writes = [image.write('xx', { offset: 128 * KiB - 1 }), image.write('x', { offset: 128 * KiB + 1 })]
-    const settled = Promise.allSettled(writes)
-    await time.advance(1)
-    expect(await time.run(lockersAfterDestroy(image))).to.deep.equal([])
-    await settled
+    const parent = await openNew(SIZE, OBJECT)
+    await parent.write(Buffer.alloc(SIZE, 1))
+    await parent.createSnapshot('s')
+    await parent.at('s').clone('rbd/clone', { format: 2 })
+    const image = await f.rbd.open('rbd/clone', { writable: true })
+    await image.write('x')
+    f.cluster.osd(0).faults = { delay: 10 }
+    // The first object exists. The others need a copy-up, and fail one after the other when they have read the parent.
+    const writes: Promise<unknown>[] = []
+    for (const offset of [OBJECT - 1, 2 * OBJECT, 3 * OBJECT]) {
+      writes.push(rejection(image.write('xx', { offset })))
+      await setImmediate()
+    }
+    expect(await lockersAfterDestroy(image)).to.deep.equal([])
+    await Promise.all(writes)
   })
 
   it('a copy that destroy() has stopped removes its image, even if that takes more than a second', async () => {
-    const image = await time.run(rbd.open('rbd/disk', { writable: true }))
-    await time.run(image.write(data))
+    const image = await openNew(SIZE, OBJECT)
+    await image.write(Buffer.alloc(SIZE, 1))
     const progress = (): void => {
-      cluster.osd(0).faults = { delay: 100 }
+      f.cluster.osd(0).faults = { delay: 40 }
       void image.destroy()
     }
-    const error = await time.run(rejection(image.copy('rbd/copy', { progress })))
-    expect(error).to.include({ code: 'ECANCELED' })
-    expect(await time.run(collect(rbd.list('rbd')))).to.have.length(1)
+    expect(await rejection(image.copy('vms/copy', { progress }))).to.include({ code: 'ECANCELED' })
+    f.cluster.osd(0).faults = {}
+    expect(await f.listObjects('vms')).to.have.members(['rbd_directory', 'rbd_info', 'rbd_trash'])
   })
 })
 

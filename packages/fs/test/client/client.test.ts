@@ -39,11 +39,16 @@ describe('Client', () => {
     mds.override = ({ op, path }) => {
       if (op === MdsOp.Create) return { inode: file({ ino: 0x300n, size: 0n }), extra: new Uint8Array(8) }
       if (path.path.endsWith('file')) return { inode: file({ size, cap }) }
-      return path.ino === FILE_INO ? { inode: file({ size: size < 40n ? (size += 4n) : size, cap }) } : undefined
+      if (path.ino !== FILE_INO) return undefined
+      if (size < 40n) size += 4n
+      return { inode: file({ size, version: size, cap: { ...cap, seq: Number(size) } }) }
     }
     track(fs.copyFile('/file', '/dir/missing'))
     await scene.settle()
-    expect(osds.ops.filter(({ data }) => data !== undefined).map(({ data }) => String(data))).to.deep.equal(['data'])
+    expect(osds.ops.map(({ offset, data }) => [offset, data?.toString()])).to.deep.equal([
+      [0, undefined],
+      [0, 'data']
+    ])
   })
 
   it('cp() copies four large files at a time', async () => {
@@ -51,7 +56,7 @@ describe('Client', () => {
     const { fs, mds } = scene
     const size = BigInt(32 * MiB)
     mds.override = ({ op, path }) => {
-      if (op === MdsOp.Readdir) return { extra: pageOf([...'abcdef'], { size }) }
+      if (op === MdsOp.Readdir) return { extra: pageOf(['a', 'b', 'c', 'd', 'e', 'f'], { size }) }
       return /^copy/.test(path.path) && op !== MdsOp.Mkdir ? { result: -Errno.ENOENT } : undefined
     }
     const reply = mds.reply.bind(mds)
