@@ -3,13 +3,14 @@ import { appendFileSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { root, selectPackages } from '@cephwire/build/workspace.mjs'
+import { describeWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { apiChange } from '../release/api-change.mjs'
 import { releasedImports } from '../release/released-imports.mjs'
 
 const ENTRY = '@cephwire/mon-client/internal'
 
-describe('the names of /internal that released libraries import', () => {
+describeWith('the names of /internal that released libraries import', ['git'], () => {
   const monClient = { ...selectPackages(['mon-client'])[0]!, version: '2.3.0' }
   let repository: string
   const git = (...args: string[]): string => execFileSync('git', args, { cwd: repository, encoding: 'utf8' })

@@ -5,7 +5,7 @@ import { open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { createTestMonitor } from '@cephwire/test-monitor'
-import { describeWith } from '@cephwire/testing/needs'
+import { describeWith, itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { banner, connection } from './support/conversation.js'
 import { temporaryDirectory } from './support/files.js'
@@ -37,26 +37,30 @@ describeWith('a signal', ['POSIX'], () => {
     ['a named pipe', 4],
     ['stdin', 4]
   ] as const) {
-    it(`after a SIGHUP without a terminal, a command that goes on to read ${input} exits with ${exitCode}`, async () => {
-      const fifo = file(`fifo of ${input}`)
-      execFileSync('mkfifo', [fifo])
-      const producer = await open(fifo, 'r+')
-      const cluster = await createTestMonitor({ osds: 1 })
-      cluster.state.osdmap.addPool('data')
-      const path = { 'a file': file('data', 'data'), 'a named pipe': fifo, stdin: '-' }[input]
-      const args = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
-      const put = ['rados', '-c', await cluster.writeConf(dirname(fifo)), '-p', 'data', 'put', 'a', path]
-      const child = spawn(process.execPath, [...args, ...put])
-      // The command connects before it opens its input.
-      const hangUp = (): void => {
-        unsubscribe('net.server.socket', hangUp)
-        child.kill('SIGHUP')
-        child.stdin.end('cut')
+    itWith(
+      `after a SIGHUP without a terminal, a command that goes on to read ${input} exits with ${exitCode}`,
+      ['mkfifo'],
+      async () => {
+        const fifo = file(`fifo of ${input}`)
+        execFileSync('mkfifo', [fifo])
+        const producer = await open(fifo, 'r+')
+        const cluster = await createTestMonitor({ osds: 1 })
+        cluster.state.osdmap.addPool('data')
+        const path = { 'a file': file('data', 'data'), 'a named pipe': fifo, stdin: '-' }[input]
+        const args = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript', main]
+        const put = ['rados', '-c', await cluster.writeConf(dirname(fifo)), '-p', 'data', 'put', 'a', path]
+        const child = spawn(process.execPath, [...args, ...put])
+        // The command connects before it opens its input.
+        const hangUp = (): void => {
+          unsubscribe('net.server.socket', hangUp)
+          child.kill('SIGHUP')
+          child.stdin.end('cut')
+        }
+        subscribe('net.server.socket', hangUp)
+        const closed = await once(child, 'close').finally(() => Promise.all([producer.close(), cluster.destroy()]))
+        expect(closed).to.deep.equal([exitCode, null])
       }
-      subscribe('net.server.socket', hangUp)
-      const closed = await once(child, 'close').finally(() => Promise.all([producer.close(), cluster.destroy()]))
-      expect(closed).to.deep.equal([exitCode, null])
-    })
+    )
   }
 
   it('on SIGINT, `cephwire decode --pcap` prints the frames received so far from a live capture and stops', async () => {

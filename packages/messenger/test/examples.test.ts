@@ -23,7 +23,7 @@ describe('the example servers', function () {
       let replies = 0
       setImmediate(() => process.stdout.write(String(replies), () => process.exit()))
       const requests = Array(3).fill({ front: Buffer.from('01010400000000000000', 'hex') })
-      return Object.assign(requests, { send: () => replies++, flushed: () => new Promise(() => {}) })
+      return Object.assign(requests, { state: 'ready', send: () => replies++, flushed: () => new Promise(() => {}) })
     }`
 
   for (const name of ['01-in-memory-echo.ts', '02-custom-messages.ts']) {
