@@ -301,7 +301,12 @@ export class World {
     const drainMs = this.#closings.length % 2 === 0 ? DRAIN_MS : 0
     const closed = async (): Promise<void> => {
       this.#closing++
+      // The client waits for a turn of the real event loop before it resets its connection. The simulated clock does not see that
+      // wait, and without a timer just after it would jump to the next event.
+      const nextEvent = new AbortController()
+      clock.sleep(drainMs + 1, { signal: nextEvent.signal }).catch(() => undefined)
       await (drainMs > 0 ? client.close({ timeout: drainMs }) : client.destroy())
+      nextEvent.abort()
       this.#closing--
       this.#trace(() => `closed ${client.globalId}`)
       const took = this.#ranSince(began)
