@@ -1,4 +1,5 @@
-/* Formatting of JSON, tables, sizes and durations, as Ceph prints them. */
+/* Formatting of JSON, tables and durations, as Ceph prints them. */
+import { formatTimespan as formatSeconds } from '@cephwire/internal'
 
 /** A value that can be serialized as JSON. A bigint is written as a number, without loss of precision. */
 export type JsonValue =
@@ -114,44 +115,8 @@ export function formatTable(columns: readonly Column[], rows: readonly (readonly
   )
 }
 
-const binaryUnits = [' B', ' KiB', ' MiB', ' GiB', ' TiB', ' PiB', ' EiB']
-const decimalUnits = ['', 'k', 'M', 'G', 'T', 'P', 'E']
-/** Maximum length of a scaled number with its unit. Ceph drops decimals until the text fits. */
-const MAX_SCALED_LENGTH = 7
-
-/** Formats a size with binary units, such as `1.3 MiB`, like `byte_u_t` in src/include/types.h. */
-export const formatBytes = (bytes: number): string => formatScaled(Math.floor(bytes), 1024, binaryUnits)
-
-/** Formats a count with SI prefixes, such as `1.23k`, like `si_u_t` in src/include/types.h. */
-export const formatCount = (count: number): string => formatScaled(Math.floor(count), 1000, decimalUnits)
-
-function formatScaled(value: number, base: number, units: readonly string[]): string {
-  let index = 0
-  while (value >= base ** (index + 1) && index < units.length - 1) index++
-  const scaled = value / base ** index
-  const candidates = (Number.isInteger(scaled) ? [0] : [2, 1, 0]).map(digits => scaled.toFixed(digits) + units[index]!)
-  return candidates.find(text => text.length <= MAX_SCALED_LENGTH) ?? candidates.at(-1)!
-}
-
-const MINUTE = 60
-const HOUR = 60 * MINUTE
-const DAY = 24 * HOUR
-
-/** Duration units and their upper bounds in seconds, as in `timespan_str()` in src/common/ceph_time.cc. */
-const units = [
-  { name: 's', seconds: 1, below: 2 * MINUTE },
-  { name: 'm', seconds: MINUTE, below: 2 * HOUR },
-  { name: 'h', seconds: HOUR, below: 2 * DAY },
-  { name: 'd', seconds: DAY, below: 14 * DAY },
-  { name: 'w', seconds: 7 * DAY, below: 12 * 7 * DAY },
-  { name: 'M', seconds: 30 * DAY, below: 24 * 30 * DAY },
-  { name: 'y', seconds: 365 * DAY, below: Infinity }
-] as const
-
 /** Formats a duration given in milliseconds, such as `0.5s`, `5m` or `3d`. */
 export function formatTimespan(millis: number): string {
   const seconds = millis / 1000
-  if (seconds < 2) return `${Number(seconds.toPrecision(6))}s`
-  const { name, seconds: size } = units.find(({ below }) => seconds < below)!
-  return `${Math.floor(seconds / size)}${name}`
+  return seconds < 2 ? `${Number(seconds.toPrecision(6))}s` : formatSeconds(seconds)
 }

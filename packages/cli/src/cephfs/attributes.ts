@@ -3,9 +3,9 @@
 */
 import { isUtf8 } from 'node:buffer'
 import { encodeByteString } from '@cephwire/codec/internal'
+import { formatBytes } from '@cephwire/internal'
 import { readInput } from '../files.js'
 import { textTable } from '../terminal/text-table.js'
-import { formatBytes } from '../terminal/units.js'
 import { ToolError } from '../tool/error.js'
 import { print } from '../tool/output.js'
 import { parseSize } from '../tool/values.js'

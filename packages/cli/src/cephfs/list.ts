@@ -1,10 +1,9 @@
 /*
   Commands that print metadata: ls, stat and du
 */
-import { forEachConcurrent, formatMode } from '@cephwire/internal'
+import { forEachConcurrent, formatBytes, formatMode } from '@cephwire/internal'
 import { escapeJson } from '../escape.js'
 import { textTable } from '../terminal/text-table.js'
-import { formatBytes } from '../terminal/units.js'
 import { formattedList } from '../tool/format.js'
 import { printUnlessClosed } from '../tool/output.js'
 import { displayName, forEachPath, jsonFormatOf, printResult } from './context.js'

@@ -3,12 +3,12 @@
 */
 import platformPath, { posix } from 'node:path'
 import { Errno } from '@cephwire/codec'
+import { formatBytes } from '@cephwire/internal'
 import { blocksOf } from '../blocks.js'
 import { printStderr } from '../io.js'
 import { escapeLine } from '../escape.js'
 import { eraseSpinner, withSpinner } from '../terminal/progress.js'
 import { formatRate, withTransferProgress } from '../terminal/transfer.js'
-import { formatBytes } from '../terminal/units.js'
 import { ToolError } from '../tool/error.js'
 import { displayName, printResult, refuseSnapshotPath, startWalk } from './context.js'
 import { cat, needsRecursiveError } from './files.js'

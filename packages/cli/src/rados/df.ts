@@ -1,5 +1,5 @@
 import { dumpInt } from '@cephwire/codec/internal'
-import { formatBytes } from '../terminal/units.js'
+import { formatBytes } from '@cephwire/internal'
 import { withErrorPrefix } from '../tool/error.js'
 import { formatOf, formatted } from '../tool/format.js'
 import { print } from '../tool/output.js'

@@ -1,5 +1,5 @@
+import { formatBytes, formatTimespan } from '@cephwire/internal'
 import { withSpinner } from './progress.js'
-import { formatBytes, formatTimespan } from './units.js'
 import type { Io } from '../io.js'
 import type { SpinnerTiming } from './progress.js'
 

@@ -1,7 +1,7 @@
+import { formatBytes, formatCount, formatTimespan } from '@cephwire/internal'
 import { escapeLine } from '../escape.js'
 import { span, pad } from '../terminal/span.js'
 import { flow, table } from '../terminal/table.js'
-import { formatBytes, formatCount, formatTimespan } from '../terminal/units.js'
 import { shortened, escapedSpan } from './layout.js'
 import { STALE_AFTER_MS } from '@cephwire/observe'
 import type { Line, Style } from '../terminal/span.js'

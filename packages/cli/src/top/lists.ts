@@ -1,6 +1,6 @@
+import { formatBytes } from '@cephwire/internal'
 import { fields, list, number } from '@cephwire/observe/json'
 import { escapeLine } from '../escape.js'
-import { formatBytes } from '../terminal/units.js'
 import { byActivity, poolColumns } from './data-lines.js'
 import type { ClusterModel, OsdTree, PoolView, TreeNode } from '@cephwire/observe'
 import type { Column } from '../terminal/table.js'

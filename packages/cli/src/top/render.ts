@@ -1,5 +1,5 @@
+import { formatTimespan } from '@cephwire/internal'
 import { clipLine, paint, span, spread } from '../terminal/span.js'
-import { formatTimespan } from '../terminal/units.js'
 import { severityTag } from '../watch/health.js'
 import { monitorSection, osdSection, mgrLine } from './daemon-lines.js'
 import { poolSection, dataLines, pgSection, progressLines } from './data-lines.js'

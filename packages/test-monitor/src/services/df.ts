@@ -2,10 +2,11 @@
   `ceph df`, MStatfs and MGetPoolStats       src/mon/PGMap.cc, src/mon/MgrStatMonitor.cc
 */
 import { encode } from '@cephwire/codec'
+import { formatBytes, formatCount } from '@cephwire/internal'
 import { poolStatCodec } from '@cephwire/maps/internal'
 import { MGetPoolStats, MGetPoolStatsReply, MStatfs, MStatfsReply } from '@cephwire/messages'
 import { commandsOf } from '../command/command-table.js'
-import { formatBytes, formatCount, formatTable, jsonLine } from '../format.js'
+import { formatTable, jsonLine } from '../format.js'
 import { onMessage } from './service.js'
 import type { PoolStat } from '@cephwire/maps'
 import type { Column, JsonValue } from '../format.js'

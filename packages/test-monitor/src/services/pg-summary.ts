@@ -1,9 +1,9 @@
 /*
   PGs, objects and I/O in `ceph status` and `ceph pg stat`        src/mon/PGMap.cc
 */
+import { formatBytes, formatCount } from '@cephwire/internal'
 import { PgState, pgStateName } from '@cephwire/maps'
 import { CommandFlag, commandsOf } from '../command/command-table.js'
-import { formatBytes, formatCount } from '../format.js'
 import { sumOf } from '../state/pgmap.js'
 import type { CommandInit } from '../command/command-table.js'
 import type { JsonValue } from '../format.js'

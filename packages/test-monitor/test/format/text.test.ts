@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { formatBytes, formatTable, formatTimespan } from '../../src/format.js'
+import { formatTable, formatTimespan } from '../../src/format.js'
 
 describe('formatTimespan()', () => {
   const DAY = 86_400_000
@@ -14,21 +14,6 @@ describe('formatTimespan()', () => {
     [800 * DAY, '2y']
   ] as const) {
     it(`formatTimespan() formats ${millis} ms as ${text}`, () => expect(formatTimespan(millis)).to.equal(text))
-  }
-})
-
-describe('formatBytes()', () => {
-  // The rounded values are from a real `ceph df`.
-  for (const [bytes, text] of [
-    [0n, '0 B'],
-    [1023n, '1023 B'],
-    [43_864n, '43 KiB'],
-    [536_827_048n, '512 MiB'],
-    [509_982_304n, '486 MiB'],
-    [1n << 40n, '1 TiB'],
-    [3n << 29n, '1.5 GiB']
-  ] as const) {
-    it(`formatBytes() formats ${bytes} bytes as ${text}`, () => expect(formatBytes(Number(bytes))).to.equal(text))
   }
 })
 

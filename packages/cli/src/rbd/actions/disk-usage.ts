@@ -1,7 +1,6 @@
 import { Errno } from '@cephwire/codec'
-import { forEachConcurrent } from '@cephwire/internal'
+import { forEachConcurrent, formatBytes } from '@cephwire/internal'
 import { printStderr } from '../../io.js'
-import { formatBytes } from '../../terminal/units.js'
 import { ToolError } from '../../tool/error.js'
 import { printResult, withSummaryLine, notFoundError, openHead, openPool, withRbdErrorPrefix } from '../context.js'
 import { all, forEachImage } from './list.js'

@@ -1,6 +1,6 @@
 import { formatEntityAddr } from '@cephwire/codec'
+import { formatBytes } from '@cephwire/internal'
 import { PoolNotFoundError } from '@cephwire/rados'
-import { formatBytes } from '../../terminal/units.js'
 import { printResult, withRbdErrorPrefix, openHead, openImage } from '../context.js'
 import { specOf } from './list.js'
 import { formatTime } from '../dates.js'

@@ -1,7 +1,6 @@
-import { forEachConcurrent, systemClock } from '@cephwire/internal'
+import { forEachConcurrent, formatBytes, systemClock } from '@cephwire/internal'
 import { printStderr } from '../../io.js'
 import { textTable } from '../../terminal/text-table.js'
-import { formatBytes } from '../../terminal/units.js'
 import { ToolError } from '../../tool/error.js'
 import { isMissing, openPool, printResult, withRbdErrorPrefix, withSummaryLine } from '../context.js'
 import { formatTime } from '../dates.js'

@@ -1,7 +1,7 @@
 /*
   `rbd snap ls`                              src/tools/rbd/action/Snap.cc
 */
-import { formatBytes } from '../../terminal/units.js'
+import { formatBytes } from '@cephwire/internal'
 import { openHead, printResult } from '../context.js'
 import { textTable } from '../../terminal/text-table.js'
 import { formatTime } from '../dates.js'

@@ -2,9 +2,10 @@
   `ceph osd df`                              src/osd/OSDMap.cc, OSDUtilizationDumper
 */
 import { Errno } from '@cephwire/codec'
+import { formatBytes } from '@cephwire/internal'
 import { CommandFlag, commandsOf } from '../../command/command-table.js'
 import { fail } from '../../errors.js'
-import { formatBytes, formatTable, jsonLine } from '../../format.js'
+import { formatTable, jsonLine } from '../../format.js'
 import { sumOf, sumUsage } from '../../state/pgmap.js'
 import { formatWeight, treeOf } from './osd-tree.js'
 import type { CommandContext, CommandHandler, CommandInit } from '../../command/command-table.js'

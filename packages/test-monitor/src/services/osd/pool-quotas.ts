@@ -2,8 +2,9 @@
   Pool quotas:          `ceph osd pool get-quota` and `set-quota`       src/mon/OSDMonitor.cc
 */
 import { Errno } from '@cephwire/codec'
+import { formatBytes, formatCount } from '@cephwire/internal'
 import { fail } from '../../errors.js'
-import { formatBytes, formatCount, jsonLine } from '../../format.js'
+import { jsonLine } from '../../format.js'
 import type { CommandContext, CommandResult } from '../../command/command-table.js'
 import type { Pool } from '../../state/pool.js'
 
