@@ -1,7 +1,9 @@
+import { once } from 'node:events'
 import { pipeline } from 'node:stream/promises'
 import { systemClock } from '@cephwire/internal'
 import { connect, Striper } from '@cephwire/rados'
 import { expectStoppedByDestroy } from '@cephwire/testing/api-rules'
+import { expect } from 'chai'
 import { collect } from './support/collect.js'
 import { useSimulation } from './support/simulation.js'
 import type { Pool } from '@cephwire/rados'
@@ -24,9 +26,10 @@ const calls = Object.entries<(striper: Striper, pool: Pool) => Promise<unknown>>
 describe('Rados#destroy() during a long call', () => {
   const s = useSimulation()
 
+  const lock = ['s.0000000000000000', 'striper.lock'] as const
+
   /** Removes the lock of a destroyed client, which would take minutes to expire. */
   async function breakLocks(): Promise<void> {
-    const lock = ['s.0000000000000000', 'striper.lock'] as const
     for (const locker of (await s.pool.listLockers(...lock)).lockers) await s.pool.breakLock(...lock, locker)
   }
 
@@ -47,4 +50,23 @@ describe('Rados#destroy() during a long call', () => {
       }
     })
   }
+
+  it("the striper's lock of a destroyed client expires after five minutes", async () => {
+    await s.time.run(new Striper(s.pool, { objectSize: OBJECT_BYTES }).write('s', DATA))
+    const rados = await s.time.run(connect({ mon: s.rados.mon }))
+    const stream = new Striper(await s.time.run(rados.openPool('data'))).createReadStream('s', { chunkBytes: 100 })
+    await s.time.run(
+      once(
+        stream.on('error', () => undefined),
+        'readable'
+      )
+    )
+    await s.time.run(rados.destroy())
+    const lockersAfter = async (millis: number): Promise<number> => {
+      await systemClock.sleep(millis)
+      return (await s.pool.listLockers(...lock)).lockers.length
+    }
+    expect(await s.time.run(lockersAfter(295_000))).to.equal(1)
+    expect(await s.time.run(lockersAfter(10_000))).to.equal(0)
+  })
 })
