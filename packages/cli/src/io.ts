@@ -35,11 +35,8 @@ export interface Io {
   readonly signal: AbortSignal
 }
 
-/**
- * Returns a copy of `io` whose abort signal also fires when the given signal is aborted. Making the copy does not open
- * the standard streams.
- */
-export function withSignal(io: Io, signal: AbortSignal): Io {
+/** Returns a copy of `io` with some members replaced. Making the copy does not open the standard streams. */
+function copyIo(io: Io, { stderr, signal = io.signal }: Partial<Pick<Io, 'stderr' | 'signal'>>): Io {
   return {
     get stdin() {
       return io.stdin
@@ -48,15 +45,19 @@ export function withSignal(io: Io, signal: AbortSignal): Io {
       return io.stdout
     },
     get stderr() {
-      return io.stderr
+      return stderr ?? io.stderr
     },
     env: io.env,
     abortOnHangUp: () => io.abortOnHangUp?.(),
     ignoreInterrupts: () => io.ignoreInterrupts?.(),
     willRead: path => io.willRead?.(path),
-    signal: AbortSignal.any([io.signal, signal])
+    signal
   }
 }
+
+/** Returns a copy of `io` whose abort signal also fires when the given signal is aborted. */
+export const withSignal = (io: Io, signal: AbortSignal): Io =>
+  copyIo(io, { signal: AbortSignal.any([io.signal, signal]) })
 
 /**
  * Returns a copy of `io` that redacts secrets on stderr. This is needed because error messages quote command-line
@@ -75,20 +76,7 @@ export function withRedactedStderr(io: Io): Io {
       return io.stderr.write(Buffer.from(redactSecrets(Buffer.from(bytes).toString('latin1')), 'latin1'), written)
     }
   }
-  return {
-    get stdin() {
-      return io.stdin
-    },
-    get stdout() {
-      return io.stdout
-    },
-    stderr,
-    env: io.env,
-    abortOnHangUp: () => io.abortOnHangUp?.(),
-    ignoreInterrupts: () => io.ignoreInterrupts?.(),
-    willRead: path => io.willRead?.(path),
-    signal: io.signal
-  }
+  return copyIo(io, { stderr })
 }
 
 /**

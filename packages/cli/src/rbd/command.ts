@@ -9,11 +9,6 @@ export interface Command extends ToolCommand<keyof RbdFlags> {
   readonly aliases?: readonly string[]
   /** Parsers for the command's positional arguments, in order. */
   readonly operands: readonly Operand[]
-  /**
-   * Flags that Ceph's `rbd` accepts for this subcommand but cephwire does not. Only flags that cephwire supports in
-   * some other subcommand are listed here.
-   */
-  readonly unimplementedFlags?: readonly (keyof RbdFlags)[]
   readonly run: (context: RbdContext) => Promise<void>
 }
 

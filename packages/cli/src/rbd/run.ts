@@ -9,7 +9,7 @@ import { ExitCode, UsageError } from '../errors.js'
 import { printStderr } from '../io.js'
 import { findCommand, refusedFlag } from '../tool/commands.js'
 import { ToolError } from '../tool/error.js'
-import { notImplemented, unavailableCommand } from '../tool/line.js'
+import { unavailableCommand } from '../tool/line.js'
 import { closeRados, printToolHelp } from '../tool/run.js'
 import { waitOutStalls } from '../tool/stalls.js'
 import { rbdTool } from './arguments.js'
@@ -41,7 +41,7 @@ export async function runRbd({ flags, line }: RbdLine, io: Io): Promise<number> 
   const unavailable = unavailableCommand(rbdTool, args)
   if (unavailable !== undefined) throw new UsageError(unavailable)
   const { name, command, operands } = findCommand(rbdTable, args)
-  checkFlags(name, command, flags)
+  checkFlags(command, flags)
   let given: ReturnType<typeof readOperands>
   try {
     given = readOperands(command.operands, operands, { flags, validatesNames: true })
@@ -127,15 +127,9 @@ function deprecationWarnings(commandName: string, flags: RbdFlags): readonly str
  * Checks that a subcommand accepts all given flags, and that their values are valid.
  * @throws UsageError
  */
-function checkFlags(commandName: string, command: Commands[string], flags: RbdFlags): void {
+function checkFlags(command: Commands[string], flags: RbdFlags): void {
   const refused = refusedFlag(rbdTool, command, flags)
-  if (refused !== undefined) {
-    const isUnimplemented = command.unimplementedFlags?.some(name => name === refused.name) === true
-    const { spelling } = refused
-    throw new UsageError(
-      isUnimplemented ? notImplemented(rbdTool, `${commandName} ${spelling}`) : rbdTool.unknown(spelling)
-    )
-  }
+  if (refused !== undefined) throw new UsageError(rbdTool.unknown(refused.spelling))
   if (flags.imageFormat === '1') {
     throw new UsageError('rbd: image format 1 is deprecated and not supported by cephwire; use --image-format 2')
   }

@@ -130,7 +130,7 @@ export async function parseToolLine<ValueFlags extends Spellings, BooleanFlags e
 }
 
 /** Returns the error message for a command or flag that Ceph's tool has but cephwire does not implement. */
-export function notImplemented({ name }: Pick<AnyTool, 'name'>, feature: string): string {
+function notImplemented({ name }: Pick<AnyTool, 'name'>, feature: string): string {
   return `${name}: cephwire does not implement "${feature}"; use Ceph's ${name} for it`
 }
 
