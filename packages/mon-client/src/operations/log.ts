@@ -1,7 +1,8 @@
 import { entityTypeName, utimeFromMillis } from '@cephwire/codec'
-import { ClogType, decodeFront, encodeMessage, MLog, MLogAck } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MLog, MLogAck } from '@cephwire/messages'
 import { invalidArgument, argumentOutOfRange } from '../errors.js'
 import { LEAST_CAPS } from '../least-caps.js'
+import { prioOf } from '../subscriptions/log.js'
 import { logTailOf } from './log-tail.js'
 import type { AuthEntity } from '@cephwire/auth'
 import type { EntityAddrvec, Utime } from '@cephwire/codec'
@@ -110,14 +111,6 @@ export interface LogOptions {
   readonly channel?: string | undefined
 }
 
-const levels = {
-  debug: ClogType.Debug,
-  info: ClogType.Info,
-  sec: ClogType.Sec,
-  warn: ClogType.Warn,
-  error: ClogType.Error
-} as const
-
 /** Maximum number of lines in one MLog: Ceph's mon_client_max_log_entries_per_message. */
 const MAX_LINES = 1000
 const MAX_TEXT_LENGTH = 64 * 1024
@@ -149,7 +142,7 @@ export function logRequest(
   // All lines share one sequence number and differ in their timestamps.
   const entry = (seq: bigint, msg: string, index: number): LogEntry => {
     const { name, addrs } = sender
-    return { name, rank, addrs, stamp: addNanoseconds(stamp, index), seq, prio: levels[level], msg, channel }
+    return { name, rank, addrs, stamp: addNanoseconds(stamp, index), seq, prio: prioOf(level), msg, channel }
   }
   return {
     operation: 'log',

@@ -43,7 +43,7 @@ export async function tell(
   )
 }
 
-/** A command for one specific monitor, with its retry policy. */
+/** A command for one specific monitor. */
 export interface Tell {
   readonly command: PreparedCommand
   readonly input: BytesLike | undefined
@@ -51,18 +51,15 @@ export interface Tell {
   /** Whether to resend the command if the connection is lost before the reply. Default: true. */
   readonly resend?: boolean | undefined
   readonly progress: DaemonProgress
-  /** Number of retries after the first attempt. Default: 2, as Ceph's mon_client_directed_command_retry. */
-  readonly retries?: number
-  /** Interval between attempts, and the timeout of each step of the first handshake, in milliseconds. Default: 3000. */
-  readonly interval?: number
 }
 
 /** Function that opens the connection to the monitor. Tests replace it with a fake. */
 type OpenOwnConnection = typeof openDedicatedConnection
 
 const TID = 1n
+/** Number of retries after the first attempt: Ceph's mon_client_directed_command_retry. */
 const RETRIES = 2
-/** Default interval between attempts: Ceph's mon_client_hunt_interval. */
+/** Interval between attempts, and the timeout of each step of the first handshake: Ceph's mon_client_hunt_interval. */
 const RETRY_INTERVAL_MS = 3000
 /** Factor by which the timeout grows with each attempt, as in a hunt, so that a slow link gets through. */
 const TIMEOUT_BACKOFF = 1.5
@@ -80,11 +77,11 @@ export async function tellMonitor(
   signal: AbortSignal,
   open: OpenOwnConnection = openDedicatedConnection
 ): Promise<CommandReply> {
-  const { retries = RETRIES, interval = RETRY_INTERVAL_MS, command, resend, progress } = tell
+  const { command, resend, progress } = tell
   progress.daemon = `mon.${target.name}`
-  for (let left = retries; ; left--) {
+  for (let left = RETRIES; ; left--) {
     const started = init.clock.now()
-    const stepTimeout = interval * TIMEOUT_BACKOFF ** (retries - left)
+    const stepTimeout = RETRY_INTERVAL_MS * TIMEOUT_BACKOFF ** (RETRIES - left)
     const reply = await attempt(target, init, { ...tell, stepTimeout }, signal, open).catch((cause: unknown) => {
       signal.throwIfAborted()
       const forbidsResend = resend === false && progress.stage === 'sent'
@@ -94,7 +91,7 @@ export async function tellMonitor(
       throw new MonOutcomeUnknownError(`tell ${progress.daemon} ${command.prefix}`, { cause })
     })
     if (reply !== undefined) return commandReplyOf(decodeFront(MCommandReply, reply), reply.data, command)
-    await init.clock.sleep(started + interval - init.clock.now(), { signal })
+    await init.clock.sleep(started + RETRY_INTERVAL_MS - init.clock.now(), { signal })
   }
 }
 

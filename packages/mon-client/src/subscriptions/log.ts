@@ -36,7 +36,7 @@ export const ALL_LOG_ENTRIES = 'log-debug'
  * Returns the numeric priority (clog_type) of a log level.
  * @throws TypeError for an unknown level
  */
-function prioOf(level: LogLevel): number {
+export function prioOf(level: LogLevel): number {
   if (Object.hasOwn(PRIO, level)) return PRIO[level]
   throw invalidArgument('level', `Unknown cluster log level ${level}, expected one of ${LEVELS.join(', ')}`)
 }

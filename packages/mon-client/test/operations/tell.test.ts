@@ -137,16 +137,16 @@ describe('tellMonitor()', () => {
 
   it('tellMonitor() limits the time to connect but not the wait for the reply', async () => {
     const script = new Script('hangs', () => undefined)
-    const answer = script.tell({ interval: 500, retries: 1 })
-    await script.clock.advance(500)
-    expect(script.opened).to.deep.equal([0, 500])
+    const answer = script.tell()
+    await script.clock.advance(3000)
+    expect(script.opened).to.deep.equal([0, 3000])
     await script.clock.advance(1e6)
     script.connections[0]!.receive(reply(0, 'at last'))
     expect((await answer).status).to.equal('at last')
-    const silent = new Script('hangs')
-    const error = rejection(silent.tell({ retries: 0 }), MonTimeoutError)
-    await silent.clock.advance(3000)
-    expect((await error).message).to.equal('No reply to connect to mon.a within 3000 ms: mon.a cannot be reached')
+    const silent = new Script('hangs', 'hangs', 'hangs')
+    const error = rejection(silent.tell(), MonTimeoutError)
+    await silent.clock.advance(3000 + 4500 + 6750)
+    expect((await error).message).to.equal('No reply to connect to mon.a within 6750 ms: mon.a cannot be reached')
   })
 
   for (const cause of [failed, undefined]) {

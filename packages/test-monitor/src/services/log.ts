@@ -2,6 +2,7 @@ import { EntityType, Errno, formatEntityName, formatUtime } from '@cephwire/code
 import { entityAddrToJson } from '@cephwire/codec/internal'
 import { formatAuthEntity } from '@cephwire/auth'
 import { ClogType, MLog, MLogAck } from '@cephwire/messages'
+import { logTag } from '@cephwire/messages/internal'
 import { commandsOf } from '../command/command-table.js'
 import { fail } from '../errors.js'
 import { onMessage } from './service.js'
@@ -21,7 +22,6 @@ const levels: Readonly<Partial<Record<string, ClogType>>> = {
   error: ClogType.Error,
   err: ClogType.Error
 }
-const levelTags = ['[DBG]', '[INF]', '[SEC]', '[WRN]', '[ERR]']
 
 const DEFAULT_NUM = 20
 const ALL_CHANNELS = '*'
@@ -29,11 +29,9 @@ const ALL_CHANNELS = '*'
 /** Entity number of entries written by `ceph log`. They have no global_id and print as `client.?`. */
 const UNKNOWN_NUM = -1n
 
-const tagOf = ({ prio }: LogEntry): string => levelTags[prio] ?? '[???]'
-
 function formatLogEntry(entry: LogEntry): string {
   const who = `${formatAuthEntity(entry.name)} (${formatEntityName(entry.rank)}) ${entry.seq}`
-  return `${formatUtime(entry.stamp)} ${who} : ${entry.channel} ${tagOf(entry)} ${entry.msg}`
+  return `${formatUtime(entry.stamp)} ${who} : ${entry.channel} ${logTag(entry.prio)} ${entry.msg}`
 }
 
 const logEntryJson = (entry: LogEntry): JsonValue => ({
@@ -43,7 +41,7 @@ const logEntryJson = (entry: LogEntry): JsonValue => ({
   stamp: formatUtime(entry.stamp),
   seq: entry.seq,
   channel: entry.channel,
-  priority: tagOf(entry),
+  priority: logTag(entry.prio),
   message: entry.msg
 })
 
