@@ -19,7 +19,7 @@ import {
 import { formatLegacyAddr, singleAddr } from './legacy-addr.js'
 import { cephReleaseName } from './releases.js'
 import type { EntityAddrvec, EntityAddrvecJson } from '@cephwire/codec'
-import type { Irregular, Json, Step, Value, WireType } from '@cephwire/codec/struct'
+import type { Irregular, Step, Value, WireType } from '@cephwire/codec/struct'
 
 /** Flags of a MgrMap: FLAG_* in src/mon/MgrMap.h. */
 export const MgrMapFlag = { Down: 1n } as const
@@ -275,7 +275,6 @@ export const mgrMapCodec = withOwnJson(
     }
   })
 )
-export type MgrMapJson = Json<typeof mgrMapCodec>
 
 /**
  * Converts a MgrMap to JSON as `ceph mgr dump -f json` prints it, with the same keys and order. Implements

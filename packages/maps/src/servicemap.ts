@@ -70,7 +70,6 @@ export const serviceMapCodec = withOwnJson(
   )
 )
 export type ServiceMap = Value<typeof serviceMapCodec>
-export type ServiceMapJson = Json<typeof serviceMapCodec>
 
 /** Converts a ServiceMap to JSON as `ceph service dump -f json` prints it, with the same keys and order. */
 export const serviceMapToJson = serviceMapCodec.json

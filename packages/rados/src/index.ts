@@ -17,7 +17,7 @@ export type {
   StepResults
 } from './operation.js'
 export type { RangeStreamOptions, ReadStreamOptions, WriteStreamOptions } from './streams.js'
-export type { PoolSnapshot, SnapshotRef } from './pool-snapshots.js'
+export type { SnapshotRef } from './pool-snapshots.js'
 export type {
   EncodingName,
   EncodingOptions,
@@ -92,4 +92,5 @@ export type { ObjectRef, RadosErrorOptions, TimeoutCause, TimeoutReason } from '
 export type { RadosOpTrace } from './tracing.js'
 export { stringifyJson } from '@cephwire/codec'
 export type { BytesLike } from '@cephwire/codec'
+export type { PoolSnapshot } from '@cephwire/mon-client'
 export type { ThrottleLimits } from './objecter/throttle.js'

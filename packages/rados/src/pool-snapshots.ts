@@ -3,16 +3,9 @@ import { Errno, utimeToMillis } from '@cephwire/codec'
 import { PoolFlag } from '@cephwire/maps'
 import { PoolDeletedError, RadosError } from './errors.js'
 import type { PgPool } from '@cephwire/maps'
+import type { PoolSnapshot } from '@cephwire/mon-client'
 import type { ObjectRef } from './errors.js'
 import type { SnapContext } from './objecter/op.js'
-
-/** A pool snapshot, as listed by `rados lssnap`. */
-export interface PoolSnapshot {
-  readonly id: bigint
-  readonly name: string
-  /** Creation time. */
-  readonly time: Date
-}
 
 /** A snapshot name (string) or ID (bigint or number). A string is always a name, even `'8'`. */
 export type SnapshotRef = string | bigint | number

@@ -37,7 +37,8 @@ import type {
   WriteOptions,
   WriteResult
 } from './pool-options.js'
-import type { PoolSnapshot, SnapshotRef } from './pool-snapshots.js'
+import type { PoolSnapshot } from '@cephwire/mon-client'
+import type { SnapshotRef } from './pool-snapshots.js'
 import type {
   Decoded,
   Encoding,

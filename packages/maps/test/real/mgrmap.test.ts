@@ -13,8 +13,9 @@ import { checkRoundTrip } from '../support/round-trip.js'
 import type { ChildProcess } from 'node:child_process'
 import type { ServiceMap } from '@cephwire/maps'
 import type { Cluster } from '@cephwire/testing/ceph'
-import type { MgrMapJson } from '../../src/mgrmap.js'
-import type { ServiceMapJson } from '../../src/servicemap.js'
+
+type MgrMapJson = ReturnType<typeof mgrMapToJson>
+type ServiceMapJson = ReturnType<typeof serviceMapToJson>
 
 /** Starts a second manager, which becomes a standby. */
 async function startStandby(cluster: Cluster): Promise<ChildProcess> {

@@ -2,15 +2,13 @@
   Methods of the object class `rbd` that the write path calls          src/cls/rbd/cls_rbd.cc
 */
 import { encode } from '@cephwire/codec'
-import { blob, bool, byteString, list, record, u64, u8 } from '@cephwire/codec/struct'
+import { blob, bool, byteString, list, optional, record, u64, u8 } from '@cephwire/codec/struct'
 import { rawNamespace, update } from './rbd.js'
 import type { Update } from './rbd.js'
 
 const EMPTY = new Uint8Array(0)
 
-const mapRange = { start: u64, end: u64, state: u8, isConditional: bool } as const
-const mapUpdate = record(mapRange)
-const conditionalMapUpdate = record({ ...mapRange, current: u8 })
+const mapUpdate = record({ start: u64, end: u64, state: u8, current: optional(u8) })
 
 /**
  * Builds the cls method call that sets the object map state of objects `start` to `end` (exclusive). Use it at most
@@ -19,11 +17,7 @@ const conditionalMapUpdate = record({ ...mapRange, current: u8 })
  * @param current if given, only objects currently in this state are updated; Exists also matches ExistsClean
  */
 export function updateMap(start: number, end: number, state: number, current?: number): Update {
-  const range = { start: BigInt(start), end: BigInt(end), state }
-  const input =
-    current === undefined
-      ? encode(mapUpdate, { ...range, isConditional: false })
-      : encode(conditionalMapUpdate, { ...range, isConditional: true, current })
+  const input = encode(mapUpdate, { start: BigInt(start), end: BigInt(end), state, current })
   return { method: 'object_map_update', input }
 }
 

@@ -10,6 +10,7 @@ import {
   byteString,
   list,
   map,
+  optional,
   record,
   rest,
   s64,
@@ -87,10 +88,6 @@ export const trashedImage = versioned(
   { source: u8, name: byteString, deleted: utimeCodec, until: utimeCodec, state: u8 }
 )
 
-const overlap: Pick<Codec<bigint | undefined>, 'decode'> = {
-  decode: r => (bool.decode(r) ? u64.decode(r) : undefined)
-}
-
 export const listImages = pagedQuery('dir_list', map(byteString, string))
 export const listNamespaces = pagedQuery('namespace_list', list(byteString))
 export const listTrash = pagedQuery('trash_list', map(string, trashedImage))
@@ -103,7 +100,7 @@ export const getStripe = query('get_stripe_unit_count', record({ unit: u64, coun
 export const getDataPool = query('get_data_pool', s64)
 export const getParent = query('parent_get', parentSpec)
 /** Queries a snapshot's parent overlap in bytes. The result is undefined if the snapshot has no parent. */
-export const getParentOverlap = queryAtSnapshot('parent_overlap_get', overlap)
+export const getParentOverlap = queryAtSnapshot('parent_overlap_get', optional(u64))
 export const getSnapshot = queryAtSnapshot('snapshot_get', snapshotInfo)
 export const getProtection = queryAtSnapshot('get_protection_status', u8)
 export const getFlags = queryAtSnapshot('get_flags', u64)
