@@ -110,6 +110,25 @@ describe('A client on a narrow link', () => {
     })
   }
 
+  it('a dead connection is given up as soon after a burst of reads that has ended, although the client was never idle', async () => {
+    const pool = await time.run(start())
+    await time.run(cluster.addOsd())
+    cluster.state.osdmap.addPool('busy', { size: 1, pgNum: 1 })
+    cluster.state.osdmap.change({ newPgTemp: new Map(Object.entries({ '1.0': [0], '2.0': [1] })) })
+    const busy = await time.run(rados.openPool('busy'))
+    cluster.osd(1).faults = { silent: true }
+    const stop = new AbortController()
+    const endless = { timeout: 0, signal: stop.signal }
+    const pending = [rejection(busy.stat('a', endless))]
+    await time.run(Promise.all(Array.from({ length: 20 }, () => pool.read('small', { length: 4 * MiB }))))
+    network.fault('partition', { to: cluster.osd(0).addr })
+    pending.push(rejection(pool.writeFull('a', Buffer.alloc(MiB / 4), endless)))
+    const { reason } = await time.run(rejection(pool.stat('a', { timeout: 45_000 }), RadosTimeoutError))
+    stop.abort()
+    await Promise.all(pending)
+    expect(reason).to.equal('unreachable')
+  })
+
   it('a read of a striped object keeps its lock, although the renewals wait behind its data', async () => {
     const striper = new Striper(await time.run(start({ onStall }, 40_000)))
     await time.run(striper.writeFull('large', Buffer.alloc(2 * MiB, 1)))

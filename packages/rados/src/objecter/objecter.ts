@@ -155,7 +155,7 @@ export class Objecter {
       encode: (op, features, globalId) => this.#encode(op, features, globalId),
       locate: locateOp,
       priority: () => settingsOf(mon).priority,
-      keepaliveFactor: session => keepaliveFactor(session.ops, this.#throttle.peakBytes),
+      keepaliveFactor: session => keepaliveFactor(session.ops, this.#throttle.bytes),
       hasLingerOps: session => this.#lingerOps.uses(session),
       onReply: (tid, reply, data) => this.#handleReply(tid, reply, data),
       onWatchNotify: (event, data) => this.#listeners.get(event.cookie)?.(event, data),

@@ -117,6 +117,8 @@ export class Op implements SessionOp, Timed {
   readonly submittedAt = systemClock.now()
   deadline: number
   extension = 0
+  /** Largest number of bytes that the client had in flight at a keepalive while this op was waiting for its reply. */
+  peakBytes = 0
   /** Bytes that the op takes from the throttle: its input and the lengths of its reads, as in `Objecter::calc_op_budget()`. */
   budget: number
   /** Functions to call when the op completes, such as the removal of abort listeners. */
@@ -277,11 +279,14 @@ const BYTES_PER_KEEPALIVE_TIMEOUT = 4 * 1024 * 1024
 
 /**
  * Returns the factor by which the keepalive timeout of a connection with these ops is extended. A keepalive waits behind the writes
- * that have been sent, and those share the link with all other ops in flight.
+ * that have been sent, and those share the link with all other ops in flight. The factor follows the peak during these ops, since a
+ * transfer that is nearing its end has been silent for longer than its remaining bytes explain.
  */
-export function keepaliveFactor(ops: readonly Op[], peakBytesInFlight: number): number {
-  const steps = ops.flatMap(op => (op.state === 'sent' ? op.steps : []))
-  return inputBytes(steps) < LARGE_WRITE_BYTES ? 1 : 1 + peakBytesInFlight / BYTES_PER_KEEPALIVE_TIMEOUT
+export function keepaliveFactor(ops: readonly Op[], bytesInFlight: number): number {
+  const sent = ops.filter(op => op.state === 'sent')
+  if (inputBytes(sent.flatMap(op => op.steps)) < LARGE_WRITE_BYTES) return 1
+  for (const op of sent) op.peakBytes = Math.max(op.peakBytes, bytesInFlight)
+  return 1 + sent.reduce((peak, op) => Math.max(peak, op.peakBytes), 0) / BYTES_PER_KEEPALIVE_TIMEOUT
 }
 
 /** Returns the location of an op that has a target. */

@@ -21,7 +21,6 @@ export class Throttle {
   readonly #priorityQueue = new Fifo<Waiter>()
   #ops = 0
   #bytes = 0
-  #peakBytes = 0
   #isPaused = false
 
   constructor(limits: ThrottleLimits) {
@@ -31,11 +30,6 @@ export class Throttle {
   /** Number of bytes in flight. */
   get bytes(): number {
     return this.#bytes
-  }
-
-  /** Largest number of bytes in flight since no op was last in flight. */
-  get peakBytes(): number {
-    return this.#peakBytes
   }
 
   get hasWaiters(): boolean {
@@ -97,9 +91,8 @@ export class Throttle {
   }
 
   #grant(bytes: number, admit: () => void): void {
-    this.#bytes += bytes
-    this.#peakBytes = Math.max(this.#bytes, this.#ops === 0 ? 0 : this.#peakBytes)
     this.#ops++
+    this.#bytes += bytes
     admit()
   }
 
