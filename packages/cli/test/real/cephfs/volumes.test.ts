@@ -20,7 +20,8 @@ for (const release of releasesUnderTest()) {
     const clients: (CephFs | MonClient)[] = []
 
     before(async () => ({ cluster, sessions } = await sharedCluster(release)))
-    beforeEach(async () => (mon = await connect({ conf: cluster.conf })))
+    // Clients with their own keys inherit the timeout. At full size they connect while a busy monitor commits a hundred changes.
+    beforeEach(async () => (mon = await connect({ conf: cluster.conf, connectTimeout: 60_000 })))
     afterEach(() => Promise.all([mon, ...clients.splice(0)].map(client => client.destroy())))
     afterEach(async () => expect(await sessions(), 'sessions left behind').to.deep.equal([]))
 

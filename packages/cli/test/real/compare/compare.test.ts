@@ -59,7 +59,8 @@ for (const release of releasesUnderTest()) {
             // The second program sees the effects of the first, so alternate which one goes first.
             pair ??= await sideBySide.inTurn(command, index % 2 === 0 ? 'ceph' : 'cephwire')
             for (let tries = 1; group.repeatable && tries < MAX_ATTEMPTS && !asExpected(pair, expected); tries++) {
-              pair = await sideBySide.together(command)
+              // On a busy machine `ceph` takes longer than a tick to start, but it ends soon after its query.
+              pair = await sideBySide.inTurn(command, 'ceph')
             }
             const parts = differing(pair)
             const kept = parts.filter(part => !expected.includes(part))
