@@ -44,8 +44,14 @@ async function spawnWorker(cluster: Cluster): Promise<Victim> {
   }
 }
 
-/** Returns whether librbd fails its own check after an action. Its rollback and its sparsify leave changed objects marked as clean. */
-const librbdFlags = ({ type }: Action): boolean => type === 'rollback' || type === 'sparsify'
+/**
+ * Returns whether librbd can fail its own check after an action. Its rollback and its sparsify leave changed objects marked as clean,
+ * and its discard within an empty object marks that unchanged object as dirty.
+ */
+const librbdFlags = (action: Action): boolean =>
+  action.type === 'write'
+    ? action.requests.some(({ type }) => type === 'discard')
+    : action.type === 'rollback' || action.type === 'sparsify'
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(
