@@ -172,6 +172,7 @@ async function compare(fs: CephFs, root: string, seed: number, outcomes: Set<str
       )
       throw new Error([`seed ${seed}`, ...log.slice(-30), `cephwire: ${cephwire!}`, `OpenSSH: ${openssh!}`].join('\n'))
     }
+    const directories = new Set<unknown>()
     for (let bursts = 1; log.length < REQUESTS / TREES; bursts++) {
       const burst = Array.from({ length: BURST }, () => generator.next()).flat()
       const replies = burst.map(([name, ...fields]) =>
@@ -184,9 +185,15 @@ async function compare(fs: CephFs, root: string, seed: number, outcomes: Set<str
         log.push(
           `${show(request).replaceAll(root, '~')}: ${theirs.status} ${String(ours.handle ?? ours.message ?? '')}`
         )
+        // The handle of a directory has no cap, so the MDS purges a removed directory at some moment.
+        if (directories.has(request[1]) && ours.message?.startsWith('ESTALE') === true) continue
         check(comparable(ours), comparable(theirs))
         outcomes.add(`${request[0]}: ${theirs.status}`)
-        if (ours.handle !== undefined) generator.open.push(new Handles([theirs.handle!, ours.handle]))
+        if (ours.handle === undefined) continue
+        const handles = new Handles([theirs.handle!, ours.handle])
+        generator.open.push(handles)
+        const { attrs = {} } = await clients[0].call('fstat', theirs.handle!)
+        if (isDirectory(attrs)) directories.add(handles)
       }
       if (bursts % 5 !== 0) continue
       const [theirs, ours] = await Promise.all(clients.map(each => treeOf(each, root)))
