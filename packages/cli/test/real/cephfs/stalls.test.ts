@@ -78,7 +78,9 @@ for (const release of releasesUnderTest()) {
       }
       for (const { exitCode, stderr } of commands) {
         expect(await exitCode, stderr()).to.equal(0)
-        expect(stderr(), stderr()).to.match(/^cephfs: waiting: .* paused: run ceph osd unpause\r?\n$/)
+        // After a long pause, a busy MDS can take so long to catch up that the command reports that too.
+        const notices = stderr().replace(/^cephfs: waiting: mds\.a has not .*\r?\n/gm, '')
+        expect(notices, stderr()).to.match(/^cephfs: waiting: .* paused: run ceph osd unpause\r?\n$/)
       }
       for (const { exitCode, stderr } of early) expect(await exitCode, stderr()).to.equal(0)
       const prefixes = IS_FULL_SIZE ? ['early', 'late'] : ['late']
