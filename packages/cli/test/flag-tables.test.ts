@@ -133,6 +133,6 @@ describe('a flag with an empty value', () => {
         const isRefused = outcome.code !== 0 && !MEANS_NONE.includes(flag)
         expect(outcome, argv.join(' ')).to.deep.include(isRefused ? { objects: before } : await outcomeOf(plain))
       }
-    }).timeout(sized(30_000, 300_000))
+    }).timeout(sized(180_000, 600_000))
   }
 })

@@ -125,7 +125,7 @@ for (const document of ['README.md', 'packages/cephwire/README.md']) {
         const io = fakeIo({ env })
         expect(await run(argsOf(line), io), io.stderr.text()).to.equal(0)
         expect(io.stdout.text() + io.stderr.text()).to.match(outputs[line]!)
-      }).timeout(30_000)
+      })
     }
 
     for (const [readme, [text, output]] of Object.entries(document === 'README.md' ? programOutputs : {})) {

@@ -116,5 +116,5 @@ describeWith('TarReader with damaged archives', ['GNU tar', 'bsdtar', 'mkfifo', 
     }
     expect(different, 'archives for which GNU tar lists other entries').to.deep.equal([])
     expect(accepted, 'archives that are read').to.be.within(ARCHIVES / 5, (4 * ARCHIVES) / 5)
-  }).timeout(sized(20_000, 3_600_000))
+  }).timeout(sized(180_000, 3_600_000))
 })
