@@ -60,6 +60,8 @@ export class Run<Ours extends Client> implements Clients {
   #ours!: Ours
   #onOurCall = (): void => undefined
   #isRemounted = false
+  /** Whether our client may have been evicted. Until it learns of that, it trusts the sizes under its caps. */
+  #mayBeLost = false
 
   constructor(scenario: Scenario<Ours>, options: RunOptions) {
     this.#scenario = scenario
@@ -83,7 +85,8 @@ export class Run<Ours extends Client> implements Clients {
   }
 
   knowsSizes(side: Side): boolean {
-    return side === 'cephwire' || this.#scenario.hasTwoRanks !== true || this.#isRemounted
+    if (side === 'cephwire') return !this.#mayBeLost
+    return this.#scenario.hasTwoRanks !== true || this.#isRemounted
   }
 
   async run(): Promise<number> {
@@ -139,6 +142,7 @@ export class Run<Ours extends Client> implements Clients {
     expect(error, 'the result of a call after the fault').to.have.property('code', lossCode)
     await this.#ours.end()
     this.#ours = await this.#scenario.connect()
+    this.#mayBeLost = false
     await this.#eachFile(file => file.recover())
   }
 
@@ -162,6 +166,7 @@ export class Run<Ours extends Client> implements Clients {
     })
     await setTimeout(this.#random.below(4))
     this.#note('the fault begins')
+    this.#mayBeLost = this.#scenario.lossCode !== undefined
     await this.#scenario.fault!(this.#ours, this.#faults++)
     this.#note('the fault is over')
   }
