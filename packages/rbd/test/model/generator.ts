@@ -52,6 +52,15 @@ const namespaceOf = (spec: string): string | undefined => directoryOf(spec).spli
 const clonesOf = (model: Model, { serial }: ImageModel): Model =>
   model.filter(({ origin }) => origin?.serial === serial)
 
+/** Returns an action that leaves the same bytes, but writes zeros instead of discarding. */
+function withoutDiscards(action: Action): Action {
+  if (action.type !== 'write') return action
+  const requests = action.requests.map((request): Request =>
+    request.type === 'discard' ? { ...request, type: 'writeZeros' } : request
+  )
+  return { ...action, requests }
+}
+
 export class Generator {
   readonly #random: Random
   readonly #killRate: number
@@ -126,7 +135,10 @@ export class Generator {
         ? [write(requests.map(request => ({ ...request, type: 'write' }))), this.#pick(rivals)]
         : [0, 1].map(side => write(requests.filter((_, i) => i % 2 === side)))
     if (this.#chance(0.5)) pair.reverse()
-    return { ours: this.#job(pair[0]!), peer: this.#job(pair[1]!) }
+    const [ours, peer] = pair as [Action, Action]
+    // A discard of librbd can spoil the map of an image with snapshots, and a rebuild would hide a fault of ours.
+    const isFragile = hasFeature(image, 'object-map') && image.snapshots.length > 0
+    return { ours: this.#job(ours), peer: this.#job(isFragile ? withoutDiscards(peer) : peer) }
   }
 
   #action(model: Model, image: ImageModel): Action {

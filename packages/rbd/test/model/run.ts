@@ -19,7 +19,7 @@ export interface World {
   /** Client for the test's own reads and commands. */
   readonly rados: Rados
   readonly peer: Peer
-  /** Actions after which the peer's own object maps may fail the check. They are then rebuilt. */
+  /** Actions after which the peer's own object maps may fail the check. They are then rebuilt, unless we took part in the step. */
   readonly peerFlags: (action: Action) => boolean
   /** Starts our process. */
   readonly spawn: () => Promise<Victim>
@@ -138,7 +138,7 @@ class Run {
       if (NEEDS_CLOSED.has(type)) await (step.ours ? peer : this.#ours).run(once({ type: 'close', image }))
     }
 
-    let mayBeFlagged = step.peer?.actions.some(peerFlags) === true
+    let mayBeFlagged = step.ours === undefined && actions.some(peerFlags)
     if (step.killAt !== undefined) {
       const [action] = actions as [Action]
       await this.#kill(step.ours!, step.killAt)
