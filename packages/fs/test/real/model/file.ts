@@ -14,6 +14,8 @@ export interface Clients {
   call<T = void>(side: Side, method: string, ...args: readonly unknown[]): Promise<T>
   /** Whether the sizes that this client reports are exact. */
   knowsSizes(side: Side): boolean
+  /** Whether an eviction of our client is under way. Until the client learns of it, it trusts the sizes under its caps. */
+  readonly mayBeEvicted: boolean
 }
 
 /** A file in a snapshot. */
@@ -42,6 +44,8 @@ export class ModelFile {
   readonly #directories: readonly string[]
   readonly #openBy = new Set<Side>()
   readonly #random: Random
+  /** Sizes that the file has had in the current step or, during an eviction, since the step in which that began. */
+  readonly #recentSizes = new Set<number>()
   /** States that the change in flight can leave if it is interrupted. */
   #inFlight: { readonly versions: readonly Buffer[]; readonly newPath?: string; readonly mayVanish?: true } | undefined
   #renames = 0
@@ -60,6 +64,7 @@ export class ModelFile {
 
   /** Runs one random step. */
   async step(): Promise<void> {
+    if (!this.#clients.mayBeEvicted) this.#recentSizes.clear()
     const side = this.pickSide()
     const steps: readonly (readonly [weight: number, run: () => Promise<void>])[] = [
       [20, () => this.write(side)],
@@ -135,7 +140,8 @@ export class ModelFile {
     const length = 1 + this.#random.below(3 * STRIPE_UNIT)
     await this.#open(side)
     const actual = await this.#call<Buffer>(side, 'read', this.id, offset, length)
-    this.#compare(side, this.path, actual, this.content.subarray(offset, offset + length), offset)
+    const ranges = this.#endsFor(side).map(size => truncated(this.content, size).subarray(offset, offset + length))
+    this.#compare(side, this.path, actual, ranges.find(range => range.length === actual.length) ?? ranges[0]!, offset)
   }
 
   async #verifySize(side: Side): Promise<void> {
@@ -145,6 +151,12 @@ export class ModelFile {
       : this.#call<number>(side, 'size', this.path))
     if (size === this.content.length || !this.#clients.knowsSizes(side)) return
     throw new Error(`For ${side}, ${this.path} has ${size} bytes, not ${this.content.length}`)
+  }
+
+  /** Returns the positions at which a client's reads may find the end of the file, the true one first. */
+  #endsFor(side: Side): readonly number[] {
+    const mayBeStale = side === 'cephwire' && this.#clients.mayBeEvicted
+    return [this.content.length, ...(mayBeStale ? this.#recentSizes : [])]
   }
 
   async #verifySnapshot(side: Side): Promise<void> {
@@ -222,6 +234,7 @@ export class ModelFile {
   /** Waits for the calls of a change that passes through `versions` and ends with the last of them. */
   async #change(versions: readonly Buffer[], ...calls: readonly Promise<void>[]): Promise<void> {
     this.#inFlight = { versions: [this.content, ...versions] }
+    for (const { length } of this.#inFlight.versions) this.#recentSizes.add(length)
     await Promise.allSettled(calls)
     await Promise.all(calls)
     this.#inFlight = undefined

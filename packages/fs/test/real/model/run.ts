@@ -50,6 +50,7 @@ const LAYOUTS = {
 }
 
 export class Run<Ours extends Client> implements Clients {
+  mayBeEvicted = false
   #faults = 0
   readonly #scenario: Scenario<Ours>
   readonly #options: RunOptions
@@ -60,8 +61,6 @@ export class Run<Ours extends Client> implements Clients {
   #ours!: Ours
   #onOurCall = (): void => undefined
   #isRemounted = false
-  /** Whether our client may have been evicted. Until it learns of that, it trusts the sizes under its caps. */
-  #mayBeLost = false
 
   constructor(scenario: Scenario<Ours>, options: RunOptions) {
     this.#scenario = scenario
@@ -85,8 +84,7 @@ export class Run<Ours extends Client> implements Clients {
   }
 
   knowsSizes(side: Side): boolean {
-    if (side === 'cephwire') return !this.#mayBeLost
-    return this.#scenario.hasTwoRanks !== true || this.#isRemounted
+    return side === 'cephwire' || this.#scenario.hasTwoRanks !== true || this.#isRemounted
   }
 
   async run(): Promise<number> {
@@ -142,7 +140,7 @@ export class Run<Ours extends Client> implements Clients {
     expect(error, 'the result of a call after the fault').to.have.property('code', lossCode)
     await this.#ours.end()
     this.#ours = await this.#scenario.connect()
-    this.#mayBeLost = false
+    this.mayBeEvicted = false
     await this.#eachFile(file => file.recover())
   }
 
@@ -166,7 +164,7 @@ export class Run<Ours extends Client> implements Clients {
     })
     await setTimeout(this.#random.below(4))
     this.#note('the fault begins')
-    this.#mayBeLost = this.#scenario.lossCode !== undefined
+    this.mayBeEvicted = this.#scenario.lossCode === 'ERR_CEPH_FS_EVICTED'
     await this.#scenario.fault!(this.#ours, this.#faults++)
     this.#note('the fault is over')
   }
