@@ -156,6 +156,8 @@ const show = ([name, ...fields]: Request): string =>
     ' '
   )
 
+const mayRemoveDirectory = ([name]: Request): boolean => name === 'rmdir' || name === 'posix-rename'
+
 async function compare(fs: CephFs, root: string, seed: number, outcomes: Set<string>): Promise<void> {
   await Promise.all([local.mkdir(root), fs.mkdir(root, { recursive: true })])
   const reference = spawn(SFTP_SERVER, ['-u', '022'], { stdio: ['pipe', 'pipe', 'inherit'] })
@@ -172,7 +174,9 @@ async function compare(fs: CephFs, root: string, seed: number, outcomes: Set<str
       )
       throw new Error([`seed ${seed}`, ...log.slice(-30), `cephwire: ${cephwire!}`, `OpenSSH: ${openssh!}`].join('\n'))
     }
-    const directories = new Set<unknown>()
+    const directories = new Set<Handles>()
+    /** Handles of the directories that were open when a request may have removed a directory. */
+    let mayBeRemoved = new Set<unknown>()
     for (let bursts = 1; log.length < REQUESTS / TREES; bursts++) {
       const burst = Array.from({ length: BURST }, () => generator.next()).flat()
       const replies = burst.map(([name, ...fields]) =>
@@ -186,9 +190,10 @@ async function compare(fs: CephFs, root: string, seed: number, outcomes: Set<str
           `${show(request).replaceAll(root, '~')}: ${theirs.status} ${String(ours.handle ?? ours.message ?? '')}`
         )
         // The handle of a directory has no cap, so the MDS purges a removed directory at some moment.
-        if (directories.has(request[1]) && ours.message?.startsWith('ESTALE') === true) continue
+        if (mayBeRemoved.has(request[1]) && ours.message?.startsWith('ESTALE') === true) continue
         check(comparable(ours), comparable(theirs))
         outcomes.add(`${request[0]}: ${theirs.status}`)
+        if (theirs.status === 'ok' && mayRemoveDirectory(request)) mayBeRemoved = new Set(directories)
         if (ours.handle === undefined) continue
         const handles = new Handles([theirs.handle!, ours.handle])
         generator.open.push(handles)

@@ -79,7 +79,7 @@ for (const release of releasesUnderTest()) {
       for (const { exitCode, stderr } of commands) {
         expect(await exitCode, stderr()).to.equal(0)
         // After a long pause, a busy MDS can take so long to catch up that the command reports that too.
-        const notices = stderr().replace(/^cephfs: waiting: mds\.a has not .*\r?\n/gm, '')
+        const notices = IS_FULL_SIZE ? stderr().replace(/^cephfs: waiting: mds\.a has not .*\r?\n/gm, '') : stderr()
         expect(notices, stderr()).to.match(/^cephfs: waiting: .* paused: run ceph osd unpause\r?\n$/)
       }
       for (const { exitCode, stderr } of early) expect(await exitCode, stderr()).to.equal(0)
