@@ -138,7 +138,9 @@ export class Generator {
     const [ours, peer] = pair as [Action, Action]
     // A discard of librbd can spoil the map of an image with snapshots, and a rebuild would hide a fault of ours.
     const isFragile = hasFeature(image, 'object-map') && image.snapshots.length > 0
-    return { ours: this.#job(ours), peer: this.#job(isFragile ? withoutDiscards(peer) : peer) }
+    const step = { ours: this.#job(ours), peer: this.#job(isFragile ? withoutDiscards(peer) : peer) }
+    // librbd 20 can abort in ~AsyncOpTracker() if it closes an image while another client asks it for an operation.
+    return ours.type === 'write' ? step : { ...step, peer: { ...step.peer, keepsOpen: true } }
   }
 
   #action(model: Model, image: ImageModel): Action {

@@ -131,7 +131,7 @@ for line in sys.stdin:
 export class Librbd implements Peer {
   readonly #child: ReturnType<Cluster['python']>
   readonly #lines: AsyncIterator<string, undefined>
-  readonly #exited: Promise<unknown>
+  readonly #exited: Promise<unknown[]>
 
   constructor(cluster: Cluster) {
     this.#child = cluster.python(program)
@@ -156,7 +156,10 @@ export class Librbd implements Peer {
   async #call(method: string, args: object): Promise<unknown> {
     this.#child.stdin.write(`${JSON.stringify([method, args])}\n`)
     const { value: line } = await this.#lines.next()
-    if (line === undefined) throw new Error('The Python process has ended')
+    if (line === undefined) {
+      const [code, signal] = await this.#exited
+      throw new Error(`The Python process has ended with ${String(signal ?? code)}`)
+    }
     const { value, error } = JSON.parse(line) as { readonly value?: unknown; readonly error?: string }
     if (error !== undefined) throw new Error(`librbd: ${error}`)
     return value
