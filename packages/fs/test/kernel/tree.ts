@@ -15,8 +15,11 @@ const MAX_DEPTH = 4
 const NAMES = ['a', 'b', 'c', 'with space', 'é', 'not-utf8-\udcff', 'n'.repeat(120)]
 const XATTRS = ['user.a', 'user.b=c', 'trusted.t', 'security.s']
 const OBJECT_BYTES = 4 * 2 ** 20
-/** A time before any run of the test, in seconds since the epoch. */
-const PAST_SECONDS = 1.7e9
+/** Times are in nanoseconds. */
+const SECOND = 10n ** 9n
+const END_OF_TIME = 2n ** 31n * SECOND
+/** A time before any run of the test. */
+const PAST = 1_700_000_000n * SECOND
 
 /** An inode. A field is expected only while the changes determine it: the two sides have to agree on the others. */
 interface Inode {
@@ -78,7 +81,7 @@ export class Tree {
       const canReplace = isLeaf && ![type, this.inodes.get(newPath)?.type].includes(S_IFDIR)
       const canMove = path !== this.#root && !`${newPath}/`.startsWith(`${path}/`) && this.inodes.get(newPath) !== inode
       const id = (): number => this.#pick([0, 1000, 65_534, 4_000_000_000])
-      const time = (end = 2 ** 31): string => `${1 + below(end)}${String(below(1e9)).padStart(9, '0')}`
+      const time = (end = END_OF_TIME): string => String((BigInt(below(2 ** 31)) * SECOND + BigInt(below(1e9))) % end)
       const size = (): number => (below(25) === 0 ? OBJECT_BYTES - 100 : 0) + below(this.#pick([10, 5000, 200_000]))
       const mknod = (type: number, major = 0, minor = 0): Promise<unknown> => {
         this.#add(newPath, type, { rdev: (minor & 0xff) + major * 0x100 + (minor >> 8) * 0x10_0000 })
@@ -172,8 +175,10 @@ export class Tree {
           below(2) === 0,
           path,
           () => {
+            // Linux sets a later atime under the cap Fw, and the MDS ignores that while another client has the file open.
+            const atime = isKernel && type === S_IFREG ? time(BigInt(expected.atime ?? PAST)) : time()
             // If the mtime of a directory is in the future, Linux can keep it after its own change of the entries.
-            const [atime, mtime] = [time(), type === S_IFDIR ? time(PAST_SECONDS) : time()]
+            const mtime = type === S_IFDIR ? time(PAST) : time()
             // The entries of a directory change its mtime.
             Object.assign(expected, { atime }, type !== S_IFDIR && { mtime })
             return side.utimes(path, atime, mtime)
