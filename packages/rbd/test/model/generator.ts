@@ -52,15 +52,6 @@ const namespaceOf = (spec: string): string | undefined => directoryOf(spec).spli
 const clonesOf = (model: Model, { serial }: ImageModel): Model =>
   model.filter(({ origin }) => origin?.serial === serial)
 
-/** Returns an action that leaves the same bytes, but writes zeros instead of discarding. */
-function withoutDiscards(action: Action): Action {
-  if (action.type !== 'write') return action
-  const requests = action.requests.map((request): Request =>
-    request.type === 'discard' ? { ...request, type: 'writeZeros' } : request
-  )
-  return { ...action, requests }
-}
-
 export class Generator {
   readonly #random: Random
   readonly #killRate: number
@@ -135,12 +126,7 @@ export class Generator {
         ? [write(requests.map(request => ({ ...request, type: 'write' }))), this.#pick(rivals)]
         : [0, 1].map(side => write(requests.filter((_, i) => i % 2 === side)))
     if (this.#chance(0.5)) pair.reverse()
-    const [ours, peer] = pair as [Action, Action]
-    // A discard of librbd can spoil the map of an image with snapshots, and a rebuild would hide a fault of ours.
-    const isFragile = hasFeature(image, 'object-map') && image.snapshots.length > 0
-    const step = { ours: this.#job(ours), peer: this.#job(isFragile ? withoutDiscards(peer) : peer) }
-    // librbd 20 can abort in ~AsyncOpTracker() if it closes an image while another client asks it for an operation.
-    return ours.type === 'write' ? step : { ...step, peer: { ...step.peer, keepsOpen: true } }
+    return { ours: this.#job(pair[0]!), peer: this.#job(pair[1]!) }
   }
 
   #action(model: Model, image: ImageModel): Action {

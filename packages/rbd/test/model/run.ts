@@ -21,6 +21,8 @@ export interface World {
   readonly peer: Peer
   /** Actions after which the peer's own object maps may fail the check. They are then rebuilt, unless we took part in the step. */
   readonly peerFlags: (action: Action) => boolean
+  /** Changes a step so that it avoids the peer's own faults. It must leave the same bytes. */
+  readonly adapt?: (step: Step, model: Model) => Step
   /** Starts our process. */
   readonly spawn: () => Promise<Victim>
   /** Maximum time in milliseconds for the OSDs to trim the removed snapshots. */
@@ -101,7 +103,8 @@ export async function runModel(world: World, { seed, steps, killRate }: RunOptio
   const history: string[] = []
   try {
     while (history.length < steps || run.model.length > 0) {
-      const step = history.length < steps ? generator.next(run.model) : generator.nextRemoval(run.model)
+      const next = history.length < steps ? generator.next(run.model) : generator.nextRemoval(run.model)
+      const step = world.adapt?.(next, run.model) ?? next
       history.push(JSON.stringify(step))
       await run.take(step)
     }

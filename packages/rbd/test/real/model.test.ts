@@ -8,11 +8,13 @@ import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tes
 import { seeds, sized } from '@cephwire/testing/sweep'
 import { DATA_POOL } from '../model/generator.js'
 import { Librbd } from '../model/librbd.js'
+import { hasFeature, imageOf } from '../model/model.js'
 import { runModel, prepareCluster } from '../model/run.js'
 import type { Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/testing/ceph'
 import type { Victim } from '../model/client.js'
-import type { Action } from '../model/model.js'
+import type { Step } from '../model/generator.js'
+import type { Action, Model, Request } from '../model/model.js'
 import type { WorkerReply, WorkerRequest } from '../model/worker.js'
 
 const RUNS = sized(1, 10)
@@ -52,6 +54,28 @@ const librbdFlags = (action: Action): boolean =>
   action.type === 'write'
     ? action.requests.some(({ type }) => type === 'discard')
     : action.type === 'rollback' || action.type === 'sparsify'
+
+/** Returns an action that leaves the same bytes, but writes zeros instead of discarding. */
+function withoutDiscards(action: Action): Action {
+  if (action.type !== 'write') return action
+  const requests = action.requests.map((request): Request =>
+    request.type === 'discard' ? { ...request, type: 'writeZeros' } : request
+  )
+  return { ...action, requests }
+}
+
+/** Keeps a race between the two clients clear of two faults of librbd. */
+function adaptToLibrbd(step: Step, model: Model): Step {
+  if (step.ours === undefined || step.peer === undefined) return step
+  const ours = step.ours.actions[0]!
+  const image = imageOf(model, ours.image)
+  // A discard of librbd can invalidate the map of an image with snapshots, and a rebuild would hide a fault of ours.
+  const avoidsDiscards = hasFeature(image, 'object-map') && image.snapshots.length > 0
+  const actions = avoidsDiscards ? step.peer.actions.map(withoutDiscards) : step.peer.actions
+  // librbd 20 can abort in ~AsyncOpTracker() if it closes an image while another client asks it for an operation.
+  const keepsOpen = step.peer.keepsOpen || ours.type !== 'write'
+  return { ...step, peer: { actions, keepsOpen } }
+}
 
 for (const release of releasesUnderTest()) {
   describeWithCeph(
@@ -93,7 +117,14 @@ for (const release of releasesUnderTest()) {
       for (const seed of seeds(RUNS)) {
         it(`images that cephwire and librbd modify at random match an in-memory reference model, even if cephwire is killed with SIGKILL (seed ${seed})`, async () => {
           const spawn = (): Promise<Victim> => spawnWorker(cluster!)
-          const world = { rados: rados!, peer: librbd!, peerFlags: librbdFlags, spawn, trimTimeout: 60_000 }
+          const world = {
+            rados: rados!,
+            peer: librbd!,
+            peerFlags: librbdFlags,
+            adapt: adaptToLibrbd,
+            spawn,
+            trimTimeout: 60_000
+          }
           await runModel(world, { seed, steps: 24, killRate: 0.2 })
         })
       }
