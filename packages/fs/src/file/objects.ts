@@ -17,8 +17,6 @@ import type { CapRef } from '../mds/held-cap.js'
 
 /** Error of an op whose session ended before the op was sent, or sent again. The caller repeats it with a new cap. */
 export const CAP_LOST: Error = new Error('The cap was lost')
-/** Interval at which a held op checks whether its session has been renewed. */
-const RENEWAL_POLL_MS = 100
 
 type FileId = Pick<InodeStat, 'ino' | 'snapid'>
 
@@ -31,10 +29,10 @@ function viewOf({ data }: CapRef, object: number): InternalPoolView {
 }
 
 /** Holds an op back while its session is not renewed, since the MDS may have given the cap to another client. */
-function checkSession({ calls }: Client, { session }: CapRef): Promise<void> | undefined {
+function checkSession({ session }: CapRef): Promise<void> | undefined {
   if (session === undefined || session.isLive) return undefined
   if (session.state !== 'open') throw CAP_LOST
-  return calls.clock.sleep(RENEWAL_POLL_MS)
+  return session.renewedOrClosed()
 }
 
 /**
@@ -51,7 +49,7 @@ export async function readObjects(
 ): Promise<DataExtent[]> {
   const pool = await client.getPool(call, ref.data.layout.poolId)
   const snapshot = file.snapid === NO_SNAP ? undefined : file.snapid
-  const beforeSend = (): Promise<void> | undefined => checkSession(client, ref)
+  const beforeSend = (): Promise<void> | undefined => checkSession(ref)
   const reads = [...toObjects(ref.data.layout, range)].map(async ({ object, offset, length, logicalOffset }) => {
     const part = into?.subarray(logicalOffset - range.offset, logicalOffset - range.offset + length)
     const view = pool.with({ snapshot, beforeSend, ...viewOf(ref, object) })
@@ -80,7 +78,7 @@ export async function mapObjects(
 ): Promise<Extent[]> {
   const pool = await client.getPool(call, ref.data.layout.poolId)
   const snapshot = file.snapid === NO_SNAP ? undefined : file.snapid
-  const view = pool.with({ snapshot, namespace: ref.data.poolNs, beforeSend: () => checkSession(client, ref) })
+  const view = pool.with({ snapshot, namespace: ref.data.poolNs, beforeSend: () => checkSession(ref) })
   const maps = [...toObjects(ref.data.layout, range)].map(async ({ object, offset, length, logicalOffset }) => {
     const name = objectName(file, object)
     const map = async (options: CallOptions): Promise<readonly Extent[]> => {
@@ -128,7 +126,7 @@ export async function writeObjects(
     const name = objectName(file, object)
     const controller = client.controllers.acquire()
     const beforeSend = (): Promise<void> | undefined => {
-      const hold = checkSession(client, ref)
+      const hold = checkSession(ref)
       if (hold === undefined && unsent.delete(controller)) {
         call.countChange(1)
         waiter?.restartTimeout()

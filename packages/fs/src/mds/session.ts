@@ -178,6 +178,9 @@ export class Session {
   /** Send times of the renewals in flight, by seq. */
   readonly #renewals = new Map<bigint, number>()
   #renewalSeq = 0n
+  #renewedOrClosed: Promise<void> | undefined
+  /** Resolves `#renewedOrClosed`. */
+  #wake: (() => void) | undefined
   readonly #outbox: OutgoingMessage[] = []
   #releases: CapItem[] = []
   #needsJournalFlush = false
@@ -231,6 +234,16 @@ export class Session {
   /** Whether the daemon may know of this session. */
   get isKnownToMds(): boolean {
     return this.mode !== 'open' || this.#connection !== undefined
+  }
+
+  /** Resolves when this open session is next renewed, begins to close, or ends. All callers share the promise. */
+  renewedOrClosed(): Promise<void> {
+    return (this.#renewedOrClosed ??= new Promise(resolve => {
+      this.#wake = () => {
+        this.#renewedOrClosed = undefined
+        resolve()
+      }
+    }))
   }
 
   /**
@@ -287,6 +300,7 @@ export class Session {
   close(): void {
     if (this.state !== 'open' && this.state !== 'closing') return
     this.state = 'closing'
+    this.#wake?.()
     this.sendReleases()
     if (this.#nextGuess === undefined) this.#sendOp(SessionOp.RequestClose, this.#pushCount)
     // The MDS ignores the seqs that are too low, and all requests after the right one.
@@ -298,6 +312,7 @@ export class Session {
   end(end: SessionEnd = { isLeftOpen: this.isKnownToMds }): void {
     if (this.state === 'ended') return
     this.state = 'ended'
+    this.#wake?.()
     this.#cancelTimer?.()
     this.#ending.abort()
     this.#outbox.length = 0
@@ -430,6 +445,7 @@ export class Session {
   #extendValidity(sentAt: number): void {
     this.#validUntil = sentAt + this.#host.sessionTimeout()
     this.isStale = false
+    this.#wake?.()
     this.#host.onLive(this)
   }
 

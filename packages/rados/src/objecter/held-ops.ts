@@ -3,11 +3,16 @@ import type { TimeoutCause } from '../errors.js'
 import type { Op } from './op.js'
 
 /** Timeout cause of an op that its `beforeSend` holds. */
-export const HELD: TimeoutCause = { reason: 'paused', pg: '', osds: [], hint: 'beforeSend is holding the op' }
+export const HELD: TimeoutCause = {
+  reason: 'unreachable',
+  pg: '',
+  osds: [],
+  hint: 'the op is held back until its lock, lease or session is renewed'
+}
 
 /** Ops that wait for the promise that their `beforeSend` has returned. */
 export class HeldOps {
-  readonly #byHold = new Map<Promise<unknown>, Set<Op>>()
+  readonly #byHold = new WeakMap<Promise<unknown>, Set<Op>>()
   readonly #resume: (ops: Iterable<Op>) => void
   readonly #fail: (op: Op, error: unknown) => void
 
@@ -16,11 +21,16 @@ export class HeldOps {
     this.#fail = fail
   }
 
-  /** Holds an op. All ops that wait for the same promise are resumed together, or fail together. */
+  /**
+   * Holds an op. All ops that wait for the same promise are resumed together, or fail together.
+   *
+   * The op leaves its previous hold. Resuming any op runs the guards of all blocked ops again, so guards that return a new
+   * promise each time would otherwise multiply the holds.
+   */
   add(op: Op, hold: Promise<unknown>): void {
-    const ops = this.#byHold.get(hold) ?? this.#waitFor(hold)
-    ops.add(op)
-    op.cleanups.push(() => ops.delete(op))
+    op.hold?.delete(op)
+    op.hold = this.#byHold.get(hold) ?? this.#waitFor(hold)
+    op.hold.add(op)
   }
 
   #waitFor(hold: Promise<unknown>): Set<Op> {
@@ -32,7 +42,7 @@ export class HeldOps {
       .then(
         () => {
           this.#byHold.delete(hold)
-          this.#resume(ops)
+          if (ops.size > 0) this.#resume(ops)
         },
         (error: unknown) => {
           this.#byHold.delete(hold)

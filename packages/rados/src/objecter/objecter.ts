@@ -359,6 +359,7 @@ export class Objecter {
     this.#deadlines.opFinished()
     for (const cleanup of op.cleanups) cleanup()
     op.dequeue?.()
+    op.hold?.delete(op)
     op.session?.remove(op)
     if (this.#blockerOf(op) === op) this.#unblockLaterOps(op)
     if (this.#admitted.delete(op.tid)) op.throttle?.release(op.budget)

@@ -26,6 +26,7 @@ export interface SnapContext {
 /**
  * Check that runs immediately before each attempt to send an op, including a resend after a reconnect or an osdmap change.
  * It returns undefined to let the op go, or a promise to hold the op until the promise resolves, after which it runs again.
+ * It can also run again earlier, as after an osdmap change, and a new promise then replaces the previous one.
  * If it throws or the promise rejects, the op fails with that error. An `async` function could never let an op go, so its ops fail
  * with a TypeError.
  */
@@ -103,6 +104,8 @@ export class Op implements SessionOp, Timed {
   globalId: bigint | undefined
   /** Whether later ops on the same object are blocked behind this op. */
   blocksOthers = false
+  /** Ops that wait for the last promise that this op's `beforeSend` has returned, including this op. */
+  hold: Set<Op> | undefined
   /** Throttle whose capacity the op takes; undefined if it bypasses the throttle. */
   throttle: Throttle | undefined
   /** Steps that are sent in place of a read without a length. See whole-reads.ts. */

@@ -1,5 +1,5 @@
 import { Errno } from '@cephwire/codec'
-import { RadosError } from '@cephwire/rados'
+import { RadosError, RadosTimeoutError } from '@cephwire/rados'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { useFixture } from '../support/fixture.js'
@@ -20,6 +20,35 @@ describe('the pool settings beforeSend and background', () => {
     const guarded = pool.with({ beforeSend: () => (isValid ? undefined : (renewal ??= renew())) })
     await Promise.all(['a', 'b', 'c', 'd'].map(letter => guarded.append('log', letter)))
     expect([isValid, await fixture.stored('log')]).to.deep.equal([true, 'abcd'])
+  })
+
+  it('ops whose beforeSend returns a new promise each time wait only for the last one, so their holds do not multiply', async () => {
+    const { pool } = await fixture.open()
+    await pool.writeFull('a', 'x')
+    const releases: (() => void)[] = []
+    let isValid = false
+    const beforeSend = (): Promise<void> | undefined =>
+      isValid ? undefined : new Promise(resolve => releases.push(resolve))
+    const writes = Array.from({ length: 10 }, (_, i) => pool.with({ beforeSend }).writeFull(`${i}`, 'x'))
+    for (let round = 0; round < 3; round++) {
+      // Each release runs in its own turn of the event loop, as the callback of a timer would.
+      for (const release of releases.splice(0)) await pool.stat('a').then(release)
+      await pool.stat('a')
+      expect(releases).to.have.lengthOf(10)
+    }
+    isValid = true
+    for (const release of releases) release()
+    await Promise.all(writes)
+  })
+
+  it('an op that times out while it is held is not reported as paused, and its error does not name beforeSend', async () => {
+    const { pool } = await fixture.open()
+    await pool.writeFull('a', 'x')
+    const held = pool.with({ beforeSend: () => new Promise(() => undefined) })
+    expect(await rejection(held.stat('a', { timeout: 20 }), RadosTimeoutError)).to.include({
+      reason: 'unreachable',
+      hint: 'the op is held back until its lock, lease or session is renewed'
+    })
   })
 
   it('an op fails without being sent if beforeSend throws or its promise rejects', async () => {
