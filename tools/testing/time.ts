@@ -53,6 +53,8 @@ export function stepTime(stepMs = 1): () => void {
 /** Time that passes only on request, and then jumps from timer to timer. */
 export interface SimulatedTime {
   advance(millis: number): Promise<void>
+  /** Lets time pass as in a paused process: the timers that were due meanwhile all fire at the end, before any input is read. */
+  pause(millis: number): void
   /** Advances the time until the promise settles, for at most ten minutes. */
   run<T>(promise: Promise<T>): Promise<T>
   /** Advances the time like `run()`, and returns the milliseconds that have passed. */
@@ -90,6 +92,7 @@ export function useSimulatedTime(): SimulatedTime {
 
   return {
     measure,
+    pause: millis => void clock.jump(millis),
     run: promise => measure(promise).then(() => promise),
     advance: async millis => {
       await measure(new Promise(resolve => setTimeout(resolve, millis)))

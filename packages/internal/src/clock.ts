@@ -89,6 +89,21 @@ export function setDeadline(
   return () => cancel()
 }
 
+/**
+ * Sets the timeout of a call, so that a pause of the process does not fail a call whose reply is waiting unread. The timeout runs
+ * in two halves. A pause that begins in the first leaves all of the second, even if it ends just when the timeout is due. A pause
+ * that outlasts the second postpones the callback as `setDeadline()` does.
+ *
+ * @returns a function that cancels the timer
+ */
+export function setCallTimeout(clock: Clock, millis: number, callback: () => void): () => void {
+  const half = Math.floor(millis / 2)
+  let cancel = setTimer(clock, half, () => {
+    cancel = setDeadline(clock, millis - half, callback, millis)
+  })
+  return () => cancel()
+}
+
 /** The abort callbacks of a signal. They share one event listener, because Node warns about more than ten. */
 interface AbortCallbacks {
   readonly callbacks: Set<() => void>
@@ -285,7 +300,7 @@ export async function closeOrDestroy(
   }: { readonly clock: Clock; readonly close: () => Promise<unknown>; readonly destroy: () => unknown }
 ): Promise<void> {
   if (signal?.aborted === true) destroy()
-  const cancels = [onAbort(signal, destroy), ...(timeout > 0 ? [setTimer(clock, timeout, destroy)] : [])]
+  const cancels = [onAbort(signal, destroy), ...(timeout > 0 ? [setCallTimeout(clock, timeout, destroy)] : [])]
   try {
     await close()
   } finally {

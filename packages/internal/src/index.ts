@@ -10,6 +10,7 @@ export {
   onAbort,
   onSettled,
   raceSignal,
+  setCallTimeout,
   setDeadline,
   setTimer,
   systemClock,

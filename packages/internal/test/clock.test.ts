@@ -1,11 +1,14 @@
 import { getEventListeners } from 'node:events'
 import { rejection } from '@cephwire/testing/async'
+import { useSimulatedTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import {
   abortable,
   createSystemClock,
   systemClock,
   onAbort,
+  closeOrDestroy,
+  setCallTimeout,
   setDeadline,
   setTimer,
   withDeadline
@@ -208,6 +211,37 @@ describe('withDeadline()', () => {
     const run = (): never => expect.fail('it ran')
     const signals = [AbortSignal.abort(reason)]
     expect(await rejection(withDeadline({ clock: createFakeClock(), onTimeout, signals }, run))).to.equal(reason)
+  })
+})
+
+describe('setCallTimeout()', () => {
+  const time = useSimulatedTime()
+  const timeout = (): Promise<void> => new Promise(resolve => setCallTimeout(systemClock, 1000, resolve))
+
+  it('setCallTimeout() calls back after the timeout', async () => {
+    expect(await time.measure(timeout())).to.equal(1000)
+  })
+
+  it('setCallTimeout() leaves half of the timeout after an early pause that ends just when the timeout is due', async () => {
+    const expired = timeout()
+    time.pause(1000)
+    expect(await time.measure(expired)).to.equal(500)
+  })
+
+  it('setCallTimeout() waits for at most another timeout after a late pause', async () => {
+    const expired = timeout()
+    await time.advance(900)
+    time.pause(60_000)
+    expect(await time.measure(expired)).to.equal(1000)
+  })
+
+  it('closeOrDestroy() does not destroy a client whose replies have waited unread during a pause', async () => {
+    let isDestroyed = false
+    const steps = { clock: systemClock, close: () => systemClock.sleep(10), destroy: () => (isDestroyed = true) }
+    const closed = closeOrDestroy({ timeout: 1000 }, steps)
+    time.pause(60_000)
+    await time.run(closed)
+    expect(isDestroyed).to.equal(false)
   })
 })
 

@@ -1,6 +1,6 @@
 import { copyBytes, toBytes } from '@cephwire/codec/internal'
 import { notifyResult } from '@cephwire/messages/internal/osd-ops'
-import { abortable, onAbort, ownBuffer, setTimer, systemClock } from '@cephwire/internal'
+import { abortable, onAbort, ownBuffer, setCallTimeout, systemClock } from '@cephwire/internal'
 import { RadosTimeoutError, withMayHaveExecuted } from './errors.js'
 import { LINGER_RESET } from './objecter/op.js'
 import { opKinds } from './pool-options.js'
@@ -80,7 +80,7 @@ export async function notify(
         cancels.push(onAbort(linger.signal, () => reject(linger.signal.reason as Error)))
         if (timeout !== undefined && timeout > 0) {
           const timeoutError = new RadosTimeoutError(ref, timeout, timeoutCauseOf(seconds), true)
-          cancels.push(setTimer(systemClock, since + timeout - systemClock.now(), () => reject(timeoutError)))
+          cancels.push(setCallTimeout(systemClock, since + timeout - systemClock.now(), () => reject(timeoutError)))
         }
         return () => undefined
       })

@@ -1,4 +1,4 @@
-import { raceSignal, setTimer, systemClock } from '@cephwire/internal'
+import { raceSignal, setCallTimeout, systemClock } from '@cephwire/internal'
 import { RadosTimeoutError } from '@cephwire/rados'
 import { causeBehind, ignoreErrno, diagnoseOps, sinceStall } from '@cephwire/rados/internal'
 import { headerOid } from './header.js'
@@ -81,7 +81,7 @@ export function waitFor<T>(
     const expire = (): void => {
       const remaining = wasStalled(rados, options) ? timeout : (progress?.at ?? -Infinity) + timeout - systemClock.now()
       if (remaining > 0) {
-        cancel = setTimer(systemClock, remaining, expire)
+        cancel = setCallTimeout(systemClock, remaining, expire)
         return
       }
       const error = onTimeout?.(timeout)
@@ -93,7 +93,7 @@ export function waitFor<T>(
       const ref = { pool: pool.name, oid: headerOid(header.id) }
       reject(error ?? new RadosTimeoutError(ref, timeout, isQueued ? causeBehind(cause) : cause, writes))
     }
-    let cancel = setTimer(systemClock, timeout, expire)
+    let cancel = setCallTimeout(systemClock, timeout, expire)
     waited.finally(() => cancel()).then(resolve, reject)
   })
 }
