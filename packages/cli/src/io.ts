@@ -1,4 +1,5 @@
 import { Errno } from '@cephwire/codec'
+import { onAbort, setTimer, systemClock } from '@cephwire/internal'
 import { OutputError } from './errors.js'
 import { redactSecrets } from './redact.js'
 import { escapeText } from './escape.js'
@@ -36,22 +37,22 @@ export interface Io {
 }
 
 /** Returns a copy of `io` with some members replaced. Making the copy does not open the standard streams. */
-function copyIo(io: Io, { stderr, signal = io.signal }: Partial<Pick<Io, 'stderr' | 'signal'>>): Io {
+function copyIo(io: Io, replaced: Partial<Pick<Io, 'stdout' | 'stderr' | 'signal'>>): Io {
   return {
     get stdin() {
       return io.stdin
     },
     get stdout() {
-      return io.stdout
+      return replaced.stdout ?? io.stdout
     },
     get stderr() {
-      return stderr ?? io.stderr
+      return replaced.stderr ?? io.stderr
     },
     env: io.env,
     abortOnHangUp: () => io.abortOnHangUp?.(),
     ignoreInterrupts: () => io.ignoreInterrupts?.(),
     willRead: path => io.willRead?.(path),
-    signal
+    signal: replaced.signal ?? io.signal
   }
 }
 
@@ -77,6 +78,54 @@ export function withRedactedStderr(io: Io): Io {
     }
   }
   return copyIo(io, { stderr })
+}
+
+/** Time in milliseconds for which a write may wait for its reader after ^C. Commands still print a summary or an error then. */
+const INTERRUPTED_WRITE_MS = 1000
+
+/**
+ * Returns a copy of `io` whose writes do not outlast its signal if their reader is stalled. Such a write to stdout fails, so that
+ * the command does not succeed with incomplete output. A message on stderr is dropped.
+ */
+export function withInterruptibleOutput(io: Io): Io {
+  let stdout: Output | undefined
+  let stderr: Output | undefined
+  return copyIo(io, {
+    get stdout() {
+      return (stdout ??= interruptible(io.stdout, io.signal, new Error('Interrupted')))
+    },
+    get stderr() {
+      return (stderr ??= interruptible(io.stderr, io.signal))
+    }
+  })
+}
+
+/** @param failure error of the writes that are given up. Without it, they count as written */
+function interruptible(output: Output, signal: AbortSignal, failure?: Error): Output {
+  // Node writes to a terminal synchronously, and readline needs the stream itself.
+  if (output.isTTY === true) return output
+  let isGivenUp = false
+  return {
+    cork: () => output.cork?.(),
+    uncork: () => output.uncork?.(),
+    write(bytes, written) {
+      if (isGivenUp) return written(failure)
+      let cancel: () => void
+      const startTimer = (): void => {
+        cancel = setTimer(systemClock, INTERRUPTED_WRITE_MS, () => {
+          isGivenUp = true
+          written(failure)
+          written = () => undefined
+        })
+      }
+      if (signal.aborted) startTimer()
+      else cancel = onAbort(signal, startTimer)
+      return output.write(bytes, error => {
+        cancel()
+        written(error)
+      })
+    }
+  }
 }
 
 /**

@@ -2,7 +2,7 @@ import { parseFlags, withCephArgs } from './argparse/flags.js'
 import { isManagerCommand, isStandaloneCommand } from './builtin-commands.js'
 import { clusterCommands, socketCommands, standaloneCommands, tools } from './command-loaders.js'
 import { ExitCode, failureOf, UsageError } from './errors.js'
-import { withRedactedStderr, write } from './io.js'
+import { withInterruptibleOutput, withRedactedStderr, write } from './io.js'
 import { version } from './version.js'
 import type { Flags } from './argparse/flags.js'
 import type { StandaloneCommandName } from './builtin-commands.js'
@@ -16,7 +16,7 @@ import type { Io } from './io.js'
  * @returns the exit code
  */
 export function run(argv: readonly string[], processIo: Io): Promise<number> {
-  const io = withRedactedStderr(processIo)
+  const io = withRedactedStderr(withInterruptibleOutput(processIo))
   return reportingErrors(argv[0], io, () => dispatch(argv[0] === 'help' ? ['--help', ...argv.slice(1)] : argv, io))
 }
 

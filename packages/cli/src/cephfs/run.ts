@@ -78,7 +78,7 @@ async function withFileSystem(options: CephFsOptions, io: Io, use: (fs: CephFs) 
   }
 }
 
-/** Awaits a command, but at most for a grace period after ^C: the cluster, or the reader of stdout, may be stuck. */
+/** Awaits a command, but at most for a grace period after ^C, since the cluster may be stuck. */
 async function withGrace(signal: AbortSignal, graceMs: number, work: Promise<void>): Promise<void> {
   let timer: NodeJS.Timeout | undefined
   let unsubscribe: (() => void) | undefined
