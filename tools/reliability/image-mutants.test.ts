@@ -67,7 +67,7 @@ const mutants: readonly ImageMutant[] = [
   mutant(
     'the removal of a snapshot does not release its ID',
     'operations/remove.ts',
-    ['rados.mon.pools.removeSelfManagedSnapshot(image.data.id, id, options)', 'Promise.resolve()'],
+    ['releaseSnapId(rados, image.data, id, options)', 'Promise.resolve()'],
     /no object is left/
   )
 ]

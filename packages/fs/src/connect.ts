@@ -51,8 +51,9 @@ export interface CephFsOptions extends RadosOptions {
   /** Permission bits that new files and directories do not get. Default: 0o022. */
   readonly umask?: number | undefined
   /**
-   * Makes calls wait out a stall, as a mount does: a full or paused pool, an inactive PG, and an MDS that is missing, recovers or
-   * waits for another client. Called repeatedly while the stall lasts, and must not throw. As long as it returns true, the default
+   * Makes calls wait out a stall, as a mount does: a full or paused pool, an inactive PG, an MDS that is missing, recovers or
+   * waits for another client, and any reply that is 20 s late: that of an MDS once the client has mounted, and that of an OSD once
+   * it has reached one. Called repeatedly while the stall lasts, and must not throw. As long as it returns true, the default
    * timeout does not run. With a `timeout` or a rados_osd_op_timeout, calls fail as they do without it.
    */
   readonly onStall?: StallListener | undefined
@@ -234,6 +235,7 @@ export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
       void client.follow(monmaps)
       preconnect(rados)
       await readAncestors(client, call, await mountRoot(client, call))
+      if (stalls !== undefined) stalls.isMounted = true
       const cephFs = new CephFs(client)
       // The other listeners of the signal run first, so that calls which were given the same signal reject with its reason.
       cleanups.push(onAbort(signal, () => void Promise.resolve().then(() => cephFs.destroy())))

@@ -112,8 +112,8 @@ export type TimeoutReason =
   /** The OSD has sent a backoff. By default it does so if the PG is inactive, or the object is unfound. */
   | 'backoff'
   /**
-   * The op is not on a connection: the OSD cannot be reached, the handshake fails, no osdmap has arrived, or the
-   * client's throttle is full. The hint says which.
+   * The op is not on a connection: the OSD cannot be reached, the handshake fails, no osdmap has arrived, the
+   * client's throttle is full, or the op is held back until a lease is renewed. The hint says which.
    */
   | 'unreachable'
   /** The op was sent, and the OSD has not replied. */

@@ -23,6 +23,13 @@ export const preconnect = (rados: Rados): void => rados.preconnect()
 
 export const sinceStall = (rados: Rados): number => rados.sinceStall
 
+export const waitForMonitors = <T>(
+  rados: Rados,
+  pool: Pool,
+  options: OpOptions,
+  request: (options: OpOptions) => Promise<T>
+): Promise<T> => rados.waitForMonitors(pool.name, options, request)
+
 export interface InternalPoolView extends PoolView {
   readonly truncation?: Truncation | undefined
   readonly cancelIfFull?: AbortSignal | undefined
@@ -34,4 +41,5 @@ export const withView = (pool: Pool, view: InternalPoolView): Pool => pool.with(
 export { countObjects, objectTruncation, periodOf, toImage, toObjects } from './layout.js'
 export { amendError, ignoreErrno } from './errors.js'
 export { causeBehind } from './objecter/op.js'
+export { LATE_REPLY_MS } from './objecter/stalls.js'
 export { MonCommandError } from '@cephwire/mon-client'

@@ -2,6 +2,7 @@ import { systemClock, withDeadline } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
 import { RadosClosedError, RadosError, RadosTimeoutError, withMayHaveExecuted } from './errors.js'
 import { nearestTo, roundRobin } from './objecter/replica-read.js'
+import { LATE_REPLY_MS } from './objecter/stalls.js'
 import { settingsOf } from './settings.js'
 import type { OsdMap } from '@cephwire/maps'
 import type { MonClient } from '@cephwire/mon-client'
@@ -20,6 +21,8 @@ const NO_MAP: TimeoutCause = {
   osds: [],
   hint: 'the monitors have not sent the newest osdmap'
 }
+
+const NO_REPLY: TimeoutCause = { reason: 'unreachable', pg: '', osds: [], hint: 'the monitors have not replied' }
 
 const NO_STEPS: Outcome = { version: 0n, outputs: [], bytesReceived: 0 }
 
@@ -229,9 +232,8 @@ export class RadosClient {
    *
    * @param pool pool name for error messages
    */
-  latestMap(pool: string, { signal, timeout = this.#monTimeout }: OpOptions = {}): Promise<OsdMap> {
-    const since = systemClock.now()
-    return this.#runOnMonitors({ pool, oid: '' }, { signal }, async signal => {
+  latestMap(pool: string, options: OpOptions = {}): Promise<OsdMap> {
+    return this.#runOnMonitors({ pool, oid: '' }, options, async ({ since, signal, timeout }) => {
       const { newest } = await this.mon.getVersion('osdmap', { signal, timeout })
       return this.#mapOf(newest, pool, { since, signal, timeout })
     })
@@ -242,18 +244,13 @@ export class RadosClient {
    *
    * @param pool pool name for error messages
    */
-  async waitForEpoch(
-    epoch: number,
-    pool: string,
-    { signal, timeout = this.#monTimeout }: OpOptions = {}
-  ): Promise<OsdMap> {
+  async waitForEpoch(epoch: number, pool: string, options: OpOptions = {}): Promise<OsdMap> {
     const ref = { pool, oid: '' }
     this.#throwIfClosing(ref)
-    signal?.throwIfAborted()
+    options.signal?.throwIfAborted()
     const { newest } = this.objecter.osdmap
     if (newest !== undefined && newest.epoch >= epoch) return newest
-    const since = systemClock.now()
-    return this.#runOnMonitors(ref, { signal }, signal => this.#mapOf(epoch, pool, { since, signal, timeout }))
+    return this.#runOnMonitors(ref, options, limits => this.#mapOf(epoch, pool, limits))
   }
 
   /**
@@ -262,9 +259,7 @@ export class RadosClient {
    * @param pool pool name for error messages
    */
   changePools(pool: string, options: OpOptions | undefined, change: ChangePools): Promise<OsdMap> {
-    const since = systemClock.now()
-    const timeout = options?.timeout ?? this.#monTimeout
-    return this.#runOnMonitors({ pool, oid: '' }, { signal: options?.signal, writes: true }, async signal => {
+    return this.#runOnMonitors({ pool, oid: '' }, { ...options, writes: true }, async ({ since, signal, timeout }) => {
       const { epoch } = await change(this.mon.pools, { signal, timeout })
       return this.#mapOf(epoch, pool, { since, signal, timeout }).catch((error: unknown) => {
         throw withMayHaveExecuted(error)
@@ -275,9 +270,14 @@ export class RadosClient {
   /** Runs monitor requests as a single in-flight call. `destroy()` aborts them even if the MonClient stays open. */
   #runOnMonitors<T>(
     ref: ObjectRef,
-    { signal, writes = false }: { readonly signal: AbortSignal | undefined; readonly writes?: boolean },
-    request: (signal: AbortSignal) => Promise<T>
+    { signal, timeout, writes = false }: OpOptions & { readonly writes?: boolean },
+    request: (limits: Limits) => Promise<T>
   ): Promise<T> {
+    const since = systemClock.now()
+    const send = (signal: AbortSignal): Promise<T> =>
+      this.waitForMonitors(ref, { signal, timeout, writes }, ({ signal, timeout = this.#monTimeout }) =>
+        request({ since, signal, timeout })
+      )
     return this.keepOpen(ref, async client => {
       if (writes) this.objecter.throwIfStopped({ owner: this.lifecycle, ref })
       const stop = new AbortController()
@@ -290,12 +290,37 @@ export class RadosClient {
       })
       try {
         const run = (): Promise<T> =>
-          withDeadline({ clock: systemClock, onTimeout: () => undefined, signals: [signal, stop.signal] }, request)
+          withDeadline({ clock: systemClock, onTimeout: () => undefined, signals: [signal, stop.signal] }, send)
         return await (writes ? client.#countAsWrite(run) : run())
       } finally {
         unregister()
       }
     })
+  }
+
+  /**
+   * Runs a monitor request that a transfer needs, such as that for the latest osdmap, and lets `onStall` wait for a late reply as it
+   * does for that of an OSD. The monitor client cannot suspend a timeout, so the request then gets none, and is aborted here.
+   *
+   * @throws RadosTimeoutError if `onStall` declines; the error of `request`
+   */
+  waitForMonitors<T>(
+    ref: ObjectRef,
+    { signal, timeout, writes = false }: OpOptions & { readonly writes?: boolean },
+    request: (options: OpOptions) => Promise<T>
+  ): Promise<T> {
+    const onStall = this.stallListenerFor(timeout)
+    const isConfigured = this.mon.config.sources['commandTimeout'] !== 'default'
+    if (onStall === undefined || isConfigured || !this.objecter.hasReachedOsd) return request({ signal, timeout })
+    const limit = timeout ?? this.#monTimeout
+    let waited = 0
+    const onTimeout = (): Error | undefined => {
+      waited = this.objecter.stalls.report(onStall, NO_REPLY, systemClock.now()) ? 0 : waited + LATE_REPLY_MS
+      return limit > 0 && waited >= limit ? new RadosTimeoutError(ref, limit, NO_REPLY, writes) : undefined
+    }
+    return withDeadline({ clock: systemClock, timeout: LATE_REPLY_MS, onTimeout, signals: [signal] }, signal =>
+      request({ signal, timeout: 0 })
+    )
   }
 
   #throwIfClosing(ref: ObjectRef): void {

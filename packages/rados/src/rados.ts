@@ -30,10 +30,10 @@ export interface RadosOptions extends MonClientOptions, Optional<ThrottleLimits>
   /** Default timeout of a call in milliseconds; 0 for no limit. Default: rados_osd_op_timeout, or else 30 000. */
   readonly timeout?: number | undefined
   /**
-   * Makes ops wait out a stall, as a mount does: a full or paused pool, an inactive PG, or a reply that is 20 s late while at
-   * least 1 MiB has been in flight for 10 s, as on a slow link. Called several times a second
-   * while the stall lasts, and must not throw. As long as it returns true, the default timeout does not run. A `timeout` or a
-   * rados_osd_op_timeout that is set still applies.
+   * Makes ops wait out a stall, as a mount does: a full or paused pool, an inactive PG and, once the client has reached an OSD,
+   * any reply that is 20 s late, as on a slow link or in an outage. Called repeatedly while the stall lasts,
+   * and must not throw. As long as it returns true, the default timeout does not run. A `timeout` or a rados_osd_op_timeout that
+   * is set still applies.
    */
   readonly onStall?: ((cause: TimeoutCause) => boolean) | undefined
   /** Replica read policy. Default: rados_replica_read_policy, or else `primary`. */
@@ -212,6 +212,15 @@ export class Rados implements AsyncDisposable {
   get sinceStall(): number {
     const { onStall, objecter } = this.#client
     return onStall === undefined ? Infinity : systemClock.now() - objecter.stalls.waitedAt
+  }
+
+  /**
+   * Runs a request to the monitors with the options that it is passed, so that `onStall` can wait for its reply.
+   * @param pool pool name for error messages
+   * @internal
+   */
+  waitForMonitors<T>(pool: string, options: OpOptions, request: (options: OpOptions) => Promise<T>): Promise<T> {
+    return this.#client.waitForMonitors({ pool, oid: '' }, options, request)
   }
 
   /**

@@ -183,7 +183,12 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
       this.#linger = new AbortController()
       const { signal } = this.#linger
       try {
-        await this.#send(isRegistered ? OsdWatchOp.Reconnect : OsdWatchOp.Watch, gen, limit, since)
+        await this.#send(
+          isRegistered ? OsdWatchOp.Reconnect : OsdWatchOp.Watch,
+          gen,
+          limit,
+          wasRegistered ? undefined : since
+        )
         // Notifications sent during the interruption may have timed out.
         if (wasRegistered) this.#events.push({ kind: 'gap' })
         wasRegistered = true

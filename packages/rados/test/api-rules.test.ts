@@ -1,6 +1,14 @@
 import { encode } from '@cephwire/codec'
 import { list, string, u8, versioned } from '@cephwire/codec/struct'
-import { bindPool, diagnoseOps, iterateAsCall, preconnect, ignoreErrno, withView } from '@cephwire/rados/internal'
+import {
+  bindPool,
+  diagnoseOps,
+  iterateAsCall,
+  preconnect,
+  ignoreErrno,
+  withView,
+  waitForMonitors
+} from '@cephwire/rados/internal'
 import * as api from '@cephwire/rados'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { itFollowsTheApiRules } from '@cephwire/testing/api-rules'
@@ -96,6 +104,10 @@ describe('the API conventions in @cephwire/rados', () => {
       timeout: 'property',
       sinceStall: 'property',
       preconnect: { options: 'none', call: rados => preconnect(rados) },
+      waitForMonitors: {
+        options: 'none',
+        call: rados => waitForMonitors(rados, pool, {}, options => rados.mon.getVersion('osdmap', options))
+      },
       diagnose: { options: 'none', call: rados => diagnoseOps(rados) },
       waitForEpoch: { call: (_, options) => rados.waitForEpoch(1, options) },
       listPools: { call: (_, options) => rados.listPools(options) },

@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs'
+import { runInNewContext } from 'node:vm'
 import { systemClock } from '@cephwire/internal'
 import { createMemoryNetwork } from '@cephwire/messenger/testing'
 import { connect, RadosTimeoutError, Striper } from '@cephwire/rados'
@@ -69,26 +71,82 @@ describe('A client on a narrow link', () => {
     expect(await time.measure(writing)).to.be.within(25_000, 25_200)
   })
 
-  it('with onStall, a small op on an OSD that does not reply times out after 30 s', async () => {
+  it('with onStall, a small op on an OSD that does not reply is reported after 20 s, and waits', async () => {
     const pool = await time.run(start({ onStall }))
-    cluster.osd(0).faults = { silent: true }
-    expect(await time.measure(rejection(pool.read('small'), RadosTimeoutError))).to.be.within(30_000, 30_200)
+    cluster.osd(0).faults = { delay: 100_000 }
+    const reading = pool.read('small', 'utf8')
+    await time.advance(19_900)
     expect(stalls).to.deep.equal([])
+    await time.advance(400)
+    expect(stalls[0]).to.include({ reason: 'slow', hint: 'osd.0 has not replied' })
+    expect(await time.run(reading)).to.equal('x')
   })
 
-  it('with onStall, a small op on a frozen OSD times out after 30 s while another OSD completes large writes', async () => {
-    const pool = await time.run(start({ onStall }))
-    await time.run(cluster.addOsd())
-    cluster.state.osdmap.addPool('busy', { size: 1, pgNum: 1 })
-    cluster.state.osdmap.change({ newPgTemp: new Map(Object.entries({ '1.0': [0], '2.0': [1] })) })
-    const busy = await time.run(rados.openPool('busy'))
+  it('a small op on an OSD that does not reply times out after 30 s if onStall declines', async () => {
+    const pool = await time.run(start({ onStall: () => false }))
     cluster.osd(0).faults = { silent: true }
-    const write = async (): Promise<void> => {
-      for (let i = 0; i < 8; i++) await busy.writeFull('large', Buffer.alloc(MiB))
-    }
-    const written = write()
-    expect(await time.measure(rejection(pool.stat('small'), RadosTimeoutError))).to.be.within(30_000, 30_200)
-    await time.run(written)
+    expect(await time.measure(rejection(pool.read('small'), RadosTimeoutError))).to.be.within(30_000, 30_200)
+  })
+
+  it('with the onStall of docs/bastion.md, reads, writes and throttled ops outlast an outage of five minutes', async () => {
+    const guide = readFileSync(new URL('../../../docs/bastion.md', import.meta.url), 'utf8')
+    const options = runInNewContext(/connect(\({ onStall: .*\))$/m.exec(guide)![1]!) as RadosOptions
+    const pool = await time.run(start({ ...options, maxInflightOps: 2 }))
+    network.fault('partition')
+    const all = Promise.all([pool.read('small', 'utf8'), ...['1', '2', '3'].map(text => pool.append('log', text))])
+    await time.advance(300_000)
+    network.heal()
+    const [small] = await time.run(all)
+    expect([small, await time.run(pool.read('log', 'utf8'))]).to.deep.equal(['x', '123'])
+  })
+
+  it('with onStall, a client that has reached one OSD waits for another, and one that has reached none times out', async () => {
+    await time.run(start({ onStall }))
+    const { addr } = await time.run(cluster.addOsd())
+    cluster.state.osdmap.addPool('far', { size: 1, pgNum: 1 })
+    cluster.state.osdmap.change({ newPgTemp: new Map(Object.entries({ '1.0': [0], '2.0': [1] })) })
+    network.fault('refuse', { to: addr })
+    const access = { monHost: cluster.monHost, key: cluster.adminKey, dial: network.dial }
+    const stranger = await time.run(connect({ ...access, onStall }))
+    const failing = rejection((await time.run(stranger.openPool('far'))).stat('a'), RadosTimeoutError)
+    expect(await time.measure(failing).finally(() => time.run(stranger.destroy()))).to.be.within(30_000, 30_200)
+    expect((await failing).hint).to.include(`${addr.host}:${addr.port}`)
+    expect(stalls).to.deep.equal([])
+
+    const writing = (await time.run(rados.openPool('far'))).writeFull('a', 'x')
+    await time.advance(60_000)
+    network.heal()
+    await time.run(writing)
+    expect(stalls[0]).to.include({ reason: 'unreachable' })
+  })
+
+  it('onStall is not asked about a reply that has waited unread while the process was paused', async () => {
+    const pool = await time.run(start({ onStall }))
+    cluster.osd(0).faults = { delay: 1000 }
+    const reading = pool.read('small', 'utf8')
+    time.pause(60_000)
+    expect([await time.run(reading), stalls]).to.deep.equal(['x', []])
+  })
+
+  it('onStall is not asked about an old watch that registers again in time', async () => {
+    const pool = await time.run(start({ onStall }))
+    const watch = pool.watch('small')
+    await time.run(watch.ready())
+    await time.advance(60_000)
+    cluster.osd(0).faults = { delay: 1000 }
+    network.reset({ to: cluster.osd(0).addr })
+    await time.advance(5000)
+    expect([(await watch.next()).value, stalls]).to.deep.equal([{ kind: 'gap' }, []])
+  })
+
+  it('a notify whose result has waited unread while the process was paused does not time out', async () => {
+    const pool = await time.run(start())
+    const watch = pool.watch('small')
+    await time.run(watch.ready())
+    const notifying = pool.notify('small', '', { timeout: 5000, replyTimeout: 1000 })
+    await time.advance(500)
+    time.pause(4500)
+    expect((await time.run(notifying)).timedOut).to.have.lengthOf(1)
   })
 
   for (const [size, seconds] of [

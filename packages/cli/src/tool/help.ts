@@ -14,7 +14,7 @@ export const sharedFlagHelp = {
 } as const
 
 const TIMEOUT_NOTE =
-  'A full or paused pool is waited for. Other ops time out after 30 s; --rados-osd-op-timeout SECONDS limits both.'
+  'A full pool or a late reply is waited for, with the reason on stderr; --rados-osd-op-timeout SECONDS limits the wait.'
 
 /** Help texts of a tool that are not specific to one subcommand. */
 export interface ToolHelp {

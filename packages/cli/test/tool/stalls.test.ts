@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { Readable } from 'node:stream'
 import { run } from '@cephwire/cli'
@@ -7,8 +8,9 @@ import { stepTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
-import type { Io } from '@cephwire/cli'
+import type { Io, Output } from '@cephwire/cli'
 import type { TestCluster } from '@cephwire/test-monitor'
+import type { FakeIo } from '../support/io.js'
 
 describe('Commands in a stalled cluster', () => {
   const file = temporaryDirectory()
@@ -39,6 +41,71 @@ describe('Commands in a stalled cluster', () => {
       expect(io.stderr.text()).to.equal(`${tool!}: waiting: pool data is full\n`)
     }
   })
+
+  /** Creates a pool with the object `a` and the image `disk`, and returns the function that runs a command line on it. */
+  async function fill(pool: string): Promise<(line: string, io?: Io) => Promise<number>> {
+    cluster.state.osdmap.addPool(pool, { size: 1, pgNum: 1 })
+    const conf = await cluster.writeConf(dirname(file('ceph.conf')))
+    const cephwire = (line: string, io: Io = fakeIo({ stdin: Buffer.alloc(4096, 1) })): Promise<number> =>
+      run(['-c', conf, ...line.replace('POOL', pool).split(' ')], io)
+    for (const line of ['rados -p POOL put a -', 'rbd import - POOL/disk']) expect(await cephwire(line)).to.equal(0)
+    return cephwire
+  }
+
+  it('rados and rbd wait for a late reply and say why once, until it arrives, ^C or the timeout of the recipes', async () => {
+    const cephwire = await fill('late')
+    const recipes = readFileSync(new URL('../../../../docs/recipes.md', import.meta.url), 'utf8')
+    const limits = Array.from(
+      recipes.matchAll(/export CEPH_ARGS='.*(?:backup|restore|projects).keyring ?(.*)'/g),
+      ([, flags]) => flags!
+    )
+    expect(limits).to.deep.equal(Array(3).fill('--rados-osd-op-timeout 600'))
+    cluster.osd(0).faults = { silent: true }
+    const interrupt = new AbortController()
+    const commands = ['rados -p POOL get a -', 'rbd export POOL/disk -'].map(line => {
+      const start = (io: FakeIo): { io: FakeIo; exitCode: Promise<number> } => ({ io, exitCode: cephwire(line, io) })
+      return {
+        tool: line.split(' ')[0]!,
+        patient: start(fakeIo()),
+        interrupted: start(fakeIo({ signal: interrupt.signal })),
+        limited: start(fakeIo({ env: { CEPH_ARGS: limits[0]!.replace('600', '25') } }))
+      }
+    })
+    await Promise.all(commands.map(({ limited }) => limited.exitCode))
+    interrupt.abort()
+    await Promise.all(commands.map(({ interrupted }) => interrupted.exitCode))
+    await cluster.osd(0).stop()
+    cluster.osd(0).faults = {}
+    await cluster.osd(0).start()
+    await Promise.all(commands.map(({ patient }) => patient.exitCode))
+    for (const { tool, patient, interrupted, limited } of commands) {
+      expect(await limited.exitCode).to.not.equal(0)
+      expect(limited.io.stderr.text()).to.match(/timed out/i)
+      expect(await interrupted.exitCode).to.equal(4)
+      expect(await patient.exitCode).to.equal(0)
+      expect(patient.io.stdout.bytes()).to.deep.equal(Buffer.alloc(4096, 1))
+      expect(patient.io.stderr.text().match(/.*has not replied/g)).to.deep.equal([
+        `${tool}: waiting: osd.0 has not replied`
+      ])
+    }
+  })
+
+  for (const line of [
+    'rados -p POOL get a -',
+    'rados -p POOL export -',
+    'rados -p POOL ls',
+    'rbd export POOL/disk -',
+    'rbd export-diff POOL/disk -',
+    'fsid'
+  ]) {
+    it(`^C ends ${line} with exit code 4 while the reader of its stdout and stderr is stalled`, async () => {
+      const cephwire = await fill(line.replace(/\W/g, ''))
+      const interrupt = new AbortController()
+      const stalled: Output = { write: () => void systemClock.sleep(1000).then(() => interrupt.abort()) }
+      const stderr: Output = { write: () => undefined }
+      expect(await cephwire(line, { ...fakeIo({ signal: interrupt.signal }), stdout: stalled, stderr })).to.equal(4)
+    })
+  }
 
   for (const [stall, line] of [
     ['full', 'snap rollback disk@a'],

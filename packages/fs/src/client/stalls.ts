@@ -5,7 +5,7 @@
   space. An MDS does not say why it is slow, so from the first stall on the client follows the osdmap.
 */
 import { OsdMapFlag, PoolFlag } from '@cephwire/maps'
-import { sinceStall } from '@cephwire/rados/internal'
+import { LATE_REPLY_MS, sinceStall } from '@cephwire/rados/internal'
 import type { Clock } from '@cephwire/internal'
 import type { OsdMap } from '@cephwire/maps'
 import type { Rados } from '@cephwire/rados'
@@ -21,6 +21,8 @@ const FULL_RETRY_MS = 1000
 const MAP_LAG_MS = 10_000
 
 export class Stalls implements StallPolicy {
+  /** Whether the mount has succeeded. Until then, an unreachable MDS suggests a firewall or a wrong address, and is not waited for. */
+  isMounted = false
   readonly #rados: Rados
   readonly #clock: Clock
   readonly #metadataPool: bigint
@@ -39,17 +41,23 @@ export class Stalls implements StallPolicy {
     this.#listener = listener
   }
 
-  waitsOut(cause: TimeoutCause, since: number): boolean {
+  waitsOut(cause: TimeoutCause, since: number, waited: number): boolean {
     if (sinceStall(this.#rados) < since) return true
-    if (cause.reason === 'unreachable' || cause.reason === 'osd') return false
+    if (cause.reason === 'osd') return false
+    const waitsForLateReply = (): boolean => this.isMounted && waited >= LATE_REPLY_MS && this.#report(cause)
+    if (cause.reason === 'unreachable') return waitsForLateReply()
     void this.#follow()
-    // The next check has the osdmap.
-    if (this.#map === undefined) return false
+    // The next check has the osdmap, unless the monitors cannot be reached either.
+    if (this.#map === undefined) return waitsForLateReply()
     if ((this.#map.flags & (OsdMapFlag.PAUSERD | OsdMapFlag.PAUSEWR)) !== 0) this.#pausedAt = this.#clock.now()
     const isPaused = this.#clock.now() - this.#pausedAt <= MAP_LAG_MS
     if (isPaused) return this.#listener({ reason: 'paused', hint: 'the OSDs are paused: run ceph osd unpause' })
+    return this.#report(cause)
+  }
+
+  #report({ reason, hint }: TimeoutCause): boolean {
     // The cap of another client delays requests and grants alike, which is one stall.
-    return this.#listener({ hint: cause.hint, reason: cause.reason === 'cap' ? 'slow' : cause.reason })
+    return this.#listener({ hint, reason: reason === 'cap' ? 'slow' : reason })
   }
 
   async waitForSpace(call: Call, dataPool?: number): Promise<boolean> {

@@ -3,7 +3,7 @@
 */
 import { Errno } from '@cephwire/codec'
 import { isError } from '@cephwire/codec/internal'
-import { nextTurn, onAbort, onSettled, ProcessHold, setTimer } from '@cephwire/internal'
+import { nextTurn, onAbort, onSettled, ProcessHold, setCallTimeout, setTimer } from '@cephwire/internal'
 import { CephFsError, CephFsTimeoutError, closedError, hasCode } from './errors.js'
 import type { Clock } from '@cephwire/internal'
 import type { CallRef, ErrorFactory, TimeoutCause } from './errors.js'
@@ -29,8 +29,11 @@ export interface Waiter<T> {
 
 /** Decides which waits outlast the default timeout. */
 export interface StallPolicy {
-  /** Returns whether the last `since` milliseconds of a wait belong to a stall, and do not count towards the timeout. */
-  waitsOut(cause: TimeoutCause, since: number): boolean
+  /**
+   * Returns whether the last `since` milliseconds of a wait belong to a stall, which restarts the timeout.
+   * @param waited milliseconds for which the timeout has been running
+   */
+  waitsOut(cause: TimeoutCause, since: number, waited: number): boolean
   /** Pauses after a change was refused for lack of space, by the MDS or by a data pool. Returns whether to repeat it. */
   waitForSpace(call: Call, dataPool?: number): Promise<boolean>
 }
@@ -169,10 +172,11 @@ export class Call implements CallRef {
   #watch(diagnose: () => TimeoutCause, expire: () => void): (() => void) | undefined {
     const { timeout, stalls } = this
     const { clock } = this.#calls
-    if (stalls === undefined) return timeout === 0 ? undefined : setTimer(clock, timeout, expire)
+    if (stalls === undefined) return timeout === 0 ? undefined : setCallTimeout(clock, timeout, expire)
     let waited = 0
     const check = (): void => {
-      waited = stalls.waitsOut(diagnose(), STALL_CHECK_MS) ? 0 : waited + STALL_CHECK_MS
+      waited += STALL_CHECK_MS
+      if (stalls.waitsOut(diagnose(), STALL_CHECK_MS, waited)) waited = 0
       if (timeout > 0 && waited >= timeout) expire()
       else cancel = setTimer(clock, STALL_CHECK_MS, check)
     }

@@ -49,15 +49,39 @@ describe('a client with onStall', () => {
     expect([...causes].at(-1)).to.match(/^slow: /)
   })
 
-  it('a call times out if it has a timeout of its own, if the listener declines, or if the MDS cannot be reached', async () => {
+  it('a call times out if it has a timeout of its own, if the listener declines, or if the MDS cannot be reached for the mount', async () => {
     for (const kind of ['timeout', 'declined', 'unreachable']) {
       const { scene } = await begin(kind !== 'declined')
       scene.mds.autoReply.requests = false
+      scene.stalls!.isMounted = kind !== 'unreachable'
       if (kind === 'unreachable') scene.mds.lastError = new Error('no route')
       const stat = track(scene.fs.stat('/file', kind === 'timeout' ? { timeout: 30_000 } : {}))
       await scene.settle(31_000)
       expect(stat.error, kind).to.include({ code: 'ERR_CEPH_FS_TIMEOUT' })
     }
+  })
+
+  it('once the client has mounted, an MDS that cannot be reached is reported after 20 s, and waited for', async () => {
+    const { scene, causes } = await begin()
+    scene.mds.autoReply.requests = false
+    scene.mds.lastError = new Error('no route')
+    const stat = track(scene.fs.stat('/file'))
+    await scene.settle(19_000)
+    expect(causes).to.have.lengthOf(0)
+    await scene.settle(2000)
+    expect([...causes].join()).to.match(/^unreachable: .* cannot be reached: no route$/)
+    await scene.settle(5 * MINUTE)
+    await scene.failOver()
+    expect(stat.state).to.equal('resolved')
+  })
+
+  it('a late reply of the MDS is waited for although the monitors do not send the osdmap', async () => {
+    const { scene, causes } = await begin()
+    scene.mds.autoReply.requests = false
+    scene.osds.mon.watch.osdmap = () => []
+    const stat = track(scene.fs.stat('/file'))
+    await scene.settle(2 * MINUTE)
+    expect([stat.state, ...causes].join()).to.match(/^pending,slow: mds.1 has not replied/)
   })
 
   it('a write to a full pool is repeated until the pool has space', async () => {

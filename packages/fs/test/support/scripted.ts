@@ -318,6 +318,7 @@ export class Scene {
   readonly osds = new ScriptedOsds()
   /** All connections that the client has made, in order. */
   readonly connections: ScriptedMds[] = []
+  readonly stalls: Stalls | undefined
   readonly client: Client
   readonly fs: CephFs
   /** Prepares each new connection. */
@@ -326,9 +327,12 @@ export class Scene {
   /** @param realRados client for the file data in place of the scripted OSDs. The system clock then replaces the scene's */
   constructor(map = mapOf(1), groups: readonly number[] = [], onStall?: StallListener, realRados?: Rados) {
     const rados = realRados ?? (this.osds as unknown as Rados)
+    const clock = realRados === undefined ? this.clock : systemClock
+    this.stalls = onStall && new Stalls(rados, clock, 1n, onStall)
+    if (this.stalls !== undefined) this.stalls.isMounted = true
     this.client = new Client({
       rados,
-      stalls: onStall && new Stalls(rados, this.clock, 1n, onStall),
+      stalls: this.stalls,
       connect: () => {
         const mds = new ScriptedMds()
         this.onConnect(mds)
@@ -336,7 +340,7 @@ export class Scene {
         return Promise.resolve(mds)
       },
       map,
-      clock: realRados === undefined ? this.clock : systemClock,
+      clock,
       timeout: 30_000,
       identity: { uid: 1000, gid: 1001, groups },
       umask: 0o022,

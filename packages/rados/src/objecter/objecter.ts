@@ -119,7 +119,7 @@ export class Objecter {
   readonly #deadlines = new OpDeadlines<Op>(
     this.#ops,
     op => this.#fail(op, timeoutError(op)),
-    now => this.stalls.check(this.#ops.values(), now)
+    now => this.stalls.check(this.#ops.values(), now, this.hasReachedOsd)
   )
   readonly #held = new HeldOps(
     ops => this.#redispatch(ops),
@@ -599,6 +599,11 @@ export class Objecter {
   diagnose(filter: (ref: ObjectRef) => boolean): TimeoutCause | undefined {
     for (const op of this.#ops.values()) if (filter(op.request.ref)) return timeoutCauseOf(op)
     return undefined
+  }
+
+  /** Whether a handshake with any OSD has ever completed. */
+  get hasReachedOsd(): boolean {
+    return this.#sessions.hasReachedOsd
   }
 
   /** Whether the objecter has shut down because its last client has detached. */

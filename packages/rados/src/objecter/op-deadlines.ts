@@ -86,8 +86,8 @@ export class OpDeadlines<T extends Timed> {
   readonly #check = (now: number, lag: number): void => {
     this.#nextCheckAt = Infinity
     this.#timer = undefined
-    this.#beforeCheck?.(now)
     if (lag > 0) for (const pending of this.#pending.values()) extendDeadline(pending, lag)
+    this.#beforeCheck?.(now)
     this.#checkTime = now
     for (const pending of [...this.#pending.values()]) if (pending.deadline <= now) this.#onTimeout(pending)
     this.#checkTime = -Infinity

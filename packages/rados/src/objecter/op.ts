@@ -116,8 +116,8 @@ export class Op implements SessionOp, Timed {
   isOvertaken = false
   /** Removes the op from the throttle's queue; undefined if the op did not have to wait. */
   dequeue: (() => void) | undefined
-  /** Time at which the op was submitted, on the system clock. */
-  readonly submittedAt = systemClock.now()
+  /** Time since which the caller has waited, on the system clock. */
+  readonly since: number
   deadline: number
   extension = 0
   /** Largest number of bytes that the client had in flight at a keepalive while this op was waiting for its reply. */
@@ -130,8 +130,9 @@ export class Op implements SessionOp, Timed {
   readonly reject: (error: unknown) => void
 
   constructor(request: Request, budget: number, resolve: Op['resolve'], reject: Op['reject']) {
-    const { timeout, since = this.submittedAt } = request
+    const { timeout, since = systemClock.now() } = request
     this.request = request
+    this.since = since
     this.signal = request.survivesAbort === 'all' ? undefined : request.signal
     this.deadline = timeout > 0 ? since + timeout : Infinity
     this.budget = budget
@@ -230,7 +231,7 @@ export const causeBehind = (earlier: TimeoutCause): TimeoutCause =>
   earlier.reason === 'slow' ? { ...earlier, hint: `earlier ops are still in flight, ${UNSENT}` } : earlier
 
 /** Number of bytes in flight from which they can explain a missing reply. Fewer take 4 s at 2 Mbit/s. */
-export const BULK_BYTES = 1024 * 1024
+const BULK_BYTES = 1024 * 1024
 
 /**
  * Returns the diagnosis of an op on a connected OSD while much data is in flight, and otherwise undefined. Bytes in the buffers of the

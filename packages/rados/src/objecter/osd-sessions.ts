@@ -32,6 +32,8 @@ interface SessionsHandler<Op extends SessionOp> extends SessionHandler<Op> {
 
 /** The sessions of an objecter, one per OSD. A session ends when its OSD is down or has moved, or when it is idle. */
 export class OsdSessions<Op extends SessionOp> {
+  /** Whether a handshake with any OSD has ever completed. */
+  hasReachedOsd = false
   readonly #mon: MonClient
   readonly #osdmap: OsdMapTracker
   readonly #host: SessionHost<Op> & SessionsHandler<Op>
@@ -85,18 +87,20 @@ export class OsdSessions<Op extends SessionOp> {
     return entry
   }
 
-  #dial(osd: number, signal: AbortSignal): Promise<Connection> {
+  async #dial(osd: number, signal: AbortSignal): Promise<Connection> {
     // The OSD may have moved, which only a live monitor can tell.
     this.#osdmap.checkMonitor()
     const { session } = this.#entries.get(osd)!
     const keepaliveFactor = (): number => this.#host.keepaliveFactor(session)
-    return connectToOsd(this.#mon, osd, {
+    const connection = await connectToOsd(this.#mon, osd, {
       signal,
       timeout: 0,
       osdmap: this.#osdmap.newest,
       background: true,
       keepaliveFactor
     })
+    this.hasReachedOsd = true
+    return connection
   }
 
   #scheduleIdleCheck(): void {

@@ -1,54 +1,58 @@
 /*
-  Waiting out a stalled cluster, as a mount does
+  Waiting out a stalled cluster or a broken link, as a mount does
 
-  A stall has a known cause, which the cluster or its operator will end. It also delays the ops that are throttled or held
-  behind the stalled one, so it suspends the default timeouts of all ops that have a listener.
+  An op is stalled if the cluster states a cause, such as a full pool. Once the client has reached an OSD, an op is also stalled
+  if its reply is late, whatever the cause: a slow link, an outage and a stuck OSD look alike. Before that, a missing reply
+  suggests a firewall or a wrong address, which waiting does not cure.
 
-  A bulk transfer over a slow link counts as a stall too, because it has more data in flight than the link carries within a timeout.
+  A stall also delays the ops that are throttled or held behind the stalled one, so it suspends the default timeouts of all ops
+  that have a listener.
 */
-import { HELD } from './held-ops.js'
-import { BULK_BYTES, bulkCauseOf, timeoutCauseOf } from './op.js'
+import { bulkCauseOf, timeoutCauseOf } from './op.js'
 import type { TimeoutCause, TimeoutReason } from '../errors.js'
-import type { Op } from './op.js'
+import type { Op, Request } from './op.js'
 
-const STALLS: readonly TimeoutReason[] = ['pool-full', 'paused', 'no-primary', 'backoff']
-/** Duration in milliseconds below which a stall is not reported, such as the peering after an OSD has restarted. */
+/** Causes that the cluster states, in the osdmap or in a backoff. */
+const STATED_CAUSES: readonly TimeoutReason[] = ['pool-full', 'paused', 'no-primary', 'backoff']
+/** Duration in milliseconds below which a stated cause is not reported, such as the peering after an OSD has restarted. */
 const MIN_STALL_MS = 1000
-/** Age in milliseconds from which an op of a bulk transfer is stalled. It is below the default timeout. */
-const SLOW_OP_MS = 20_000
+/** Time in milliseconds after which a reply is late. It is below the default timeout. */
+export const LATE_REPLY_MS = 20_000
 
 /** Reports stalls, and postpones the deadlines of the ops that wait them out. */
 export class Stalls {
   /** Time at which a listener has last chosen to wait. */
   waitedAt = -Infinity
+  /** Time since which some op has had a stated cause. */
   #startedAt = Infinity
+  /** Time at which a stated cause was last reported. The ops that it has blocked are not late as soon as it ends. */
+  #statedAt = -Infinity
 
   /** Looks for a stall among the ops in flight. Called before each deadline check. */
-  check(inFlight: Iterable<Op>, now: number): void {
-    const all = [...inFlight]
-    const ops = all.filter(({ request }) => request.onStall !== undefined)
-    const stalled = ops.find(isStalled)
+  check(inFlight: Iterable<Op>, now: number, hasReachedOsd: boolean): void {
+    const ops = [...inFlight].filter(({ request }) => request.onStall !== undefined)
+    const stalled = ops.find(hasStatedCause)
     this.#startedAt = stalled === undefined ? Infinity : Math.min(this.#startedAt, now)
-    const slow = ops.find(op => now - op.submittedAt >= SLOW_OP_MS && bulkCauseOf(op) !== undefined)
-    if (now - this.#startedAt >= MIN_STALL_MS) this.#report(stalled!, timeoutCauseOf(stalled!), now)
-    else if (slow !== undefined && lateBytes(all, now) >= BULK_BYTES) this.#report(slow, bulkCauseOf(slow)!, now)
+    if (now - this.#startedAt >= MIN_STALL_MS) {
+      this.#statedAt = now
+      this.report(stalled!.request.onStall!, timeoutCauseOf(stalled!), now)
+    } else if (hasReachedOsd && now - this.#statedAt >= LATE_REPLY_MS) {
+      // A pause of the process does not count, since the reply may be waiting unread.
+      const late = ops.filter(({ since, extension }) => now - since - extension >= LATE_REPLY_MS)
+      // A throttled or held op usually waits for an op that has a session, whose cause says more.
+      const op = late.find(({ session }) => session !== undefined) ?? late[0]
+      if (op !== undefined) this.report(op.request.onStall!, bulkCauseOf(op) ?? timeoutCauseOf(op), now)
+    }
     for (const op of ops) op.deadline = Math.max(op.deadline, this.waitedAt + op.request.timeout)
   }
 
-  #report({ request }: Op, cause: TimeoutCause, now: number): void {
-    if (request.onStall!(cause)) this.waitedAt = now
+  /** Reports a stall to a listener, and returns whether that has chosen to wait. */
+  report(onStall: NonNullable<Request['onStall']>, cause: TimeoutCause, now: number): boolean {
+    const waits = onStall(cause)
+    if (waits) this.waitedAt = now
+    return waits
   }
 }
 
-/** Returns the bytes in flight whose ops are well overdue. The ops that healthy OSDs keep completing do not explain a late reply. */
-const lateBytes = (ops: readonly Op[], now: number): number =>
-  ops.reduce(
-    (sum, op) => (op.state !== 'throttled' && now - op.submittedAt >= SLOW_OP_MS / 2 ? sum + op.budget : sum),
-    0
-  )
-
-function isStalled(op: Op): boolean {
-  if (op.state !== 'blocked' && op.state !== 'backoff') return false
-  const cause = timeoutCauseOf(op)
-  return cause !== HELD && STALLS.includes(cause.reason)
-}
+const hasStatedCause = (op: Op): boolean =>
+  (op.state === 'blocked' || op.state === 'backoff') && STATED_CAUSES.includes(timeoutCauseOf(op).reason)

@@ -4,7 +4,7 @@
   A format 2 clone is recorded in the header of its parent, a format 1 clone in the object `rbd_children` of its own pool.
 */
 import { isErrno, RadosClosedError } from '@cephwire/rados'
-import { ignoreErrno } from '@cephwire/rados/internal'
+import { ignoreErrno, waitForMonitors } from '@cephwire/rados/internal'
 import { TrashSource } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
 import { listedName, lookUp } from './directory.js'
@@ -144,7 +144,10 @@ interface Osdmap {
  * Fetches the newest osdmap from the monitors.
  * @param pool the pool to name in an error
  */
-export async function latestOsdmap({ mon }: Rados, pool: Pool, { signal, timeout }: OpOptions): Promise<Osdmap> {
+export const latestOsdmap = (rados: Rados, pool: Pool, options: OpOptions): Promise<Osdmap> =>
+  waitForMonitors(rados, pool, options, options => fetchOsdmap(rados, pool, options))
+
+async function fetchOsdmap({ mon }: Rados, pool: Pool, { signal, timeout }: OpOptions): Promise<Osdmap> {
   const { newest } = await mon.getVersion('osdmap', { signal, timeout })
   const ref = { pool: pool.name, oid: '' }
   const updates = mon.watch.osdmap({ signal })

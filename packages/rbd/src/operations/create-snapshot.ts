@@ -19,6 +19,7 @@ import { assertHead, notifyHeaderUpdate, runMaintenance, withoutLock } from '../
 import { SnapCreateFlag } from '../lock/owner-requests.js'
 import { defaultQuiesceMode, quiesceModes, whileQuiesced } from '../lock/quiesce.js'
 import { rebuildObjectMap } from './object-map-scan.js'
+import { allocateSnapId, releaseSnapId } from './pools.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { OpOptions, SnapshotRef } from '@cephwire/rados'
 import type { Header, SnapshotState } from '../core/header.js'
@@ -175,15 +176,14 @@ async function addSnapshot(
   assertQuiesced?.()
   const { options } = operation
   const { rados, data } = operation.image
-  const { signal, timeout } = options
-  const { id } = await rados.mon.pools.createSelfManagedSnapshot(data.id, { signal, timeout })
+  const id = await allocateSnapId(rados, data, options)
   try {
     await cls.addUpdates(operation.headerOp(), addSnapshotTo({ name, id, namespace })).run(options)
     return id
   } catch (error) {
     // Release the ID only if the OSD has rejected the op. After any other error, the snapshot may exist.
     if (!(error instanceof RadosError && error.constructor === RadosError)) throw error
-    await rados.mon.pools.removeSelfManagedSnapshot(data.id, id, { signal, timeout })
+    await releaseSnapId(rados, data, id, options)
     // Another client has added a higher ID first.
     if (isErrno(error, 'ESTALE')) return addSnapshot(operation, name, namespace, assertQuiesced)
     if (error.code !== 'EDQUOT') throw error

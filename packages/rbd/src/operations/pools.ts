@@ -2,7 +2,7 @@
   Pools and namespaces for images            src/librbd/api/Pool.cc, Namespace.cc, src/librbd/image/ValidatePoolRequest.cc
 */
 import { isErrno, RadosError } from '@cephwire/rados'
-import { ignoreErrno, MonCommandError } from '@cephwire/rados/internal'
+import { ignoreErrno, MonCommandError, waitForMonitors } from '@cephwire/rados/internal'
 import * as lifecycle from '../cls/lifecycle.js'
 import { DirectoryState } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
@@ -31,22 +31,37 @@ export async function askMonitors<T>(pool: string, request: Promise<T>): Promise
   }
 }
 
+/** Gets a new ID for a self-managed snapshot from the monitors. */
+export async function allocateSnapId(rados: Rados, pool: Pool, options: OpOptions): Promise<bigint> {
+  const { id } = await waitForMonitors(rados, pool, options, options =>
+    rados.mon.pools.createSelfManagedSnapshot(pool.id, options)
+  )
+  return id
+}
+
+/** Returns the ID of a self-managed snapshot to the monitors. The OSDs then remove the data of that snapshot. */
+export async function releaseSnapId(rados: Rados, pool: Pool, id: bigint, options: OpOptions): Promise<void> {
+  await waitForMonitors(rados, pool, options, options =>
+    rados.mon.pools.removeSelfManagedSnapshot(pool.id, id, options)
+  )
+}
+
 /**
  * Verifies that a pool can store image data and marks it as validated, unless it already is. Validation switches the
  * pool to self-managed snapshot mode, so that a later pool snapshot cannot prevent image snapshots.
  *
  * @throws RadosError with EINVAL if the pool has pool snapshots, or is erasure-coded without overwrites
  */
-export async function validatePool({ mon }: Rados, given: Pool, options: OpOptions): Promise<void> {
+export async function validatePool(rados: Rados, given: Pool, options: OpOptions): Promise<void> {
   const pool = given.with({ namespace: '' })
   const invalid = (why: string): Error => imageError('EINVAL', pool, POOL_INFO_OID, `Pool ${pool.name} ${why}`)
   if (pool.alignment > 1) throw invalid('is erasure-coded, and needs allow_ec_overwrites')
   if ((await ignoreErrno('ENOENT', pool.read(POOL_INFO_OID, options)))?.toString() === VALIDATED) return
-  const { id: snapid } = await mon.pools.createSelfManagedSnapshot(pool.id, options).catch((error: unknown) => {
+  const snapid = await allocateSnapId(rados, pool, options).catch((error: unknown) => {
     const isRefused = error instanceof MonCommandError && error.code === 'EINVAL'
     throw isRefused ? invalid('has pool snapshots, which rule out image snapshots') : error
   })
-  await mon.pools.removeSelfManagedSnapshot(pool.id, snapid, { timeout: options.timeout })
+  await releaseSnapId(rados, pool, snapid, { timeout: options.timeout })
   await pool.writeFull(POOL_INFO_OID, VALIDATED, options)
 }
 

@@ -26,6 +26,7 @@ import { formatSpec } from '../core/spec.js'
 import * as trash from '../core/trash-entries.js'
 import { invalidateMap } from '../io/head-map.js'
 import { runMaintenance, withExclusiveLock, withoutLock } from '../lock/maintenance.js'
+import { releaseSnapId } from './pools.js'
 import type { OpOptions, Pool, Rados, SnapshotRef } from '@cephwire/rados'
 import type { TrashEntry } from '../cls/lifecycle.js'
 import type { BulkOptions } from '../core/bulk.js'
@@ -132,8 +133,7 @@ async function deleteSnapshot(operation: Operation, snapshot: SnapshotState): Pr
   if (link !== undefined) await detachChild(image, link, options)
   if (header.features.has('fast-diff')) await passOnChanges(operation, id)
   await ignoreErrno('ENOENT', pool.remove(objectMapOid(header.id, id), options))
-  if (image.hasDataPool)
-    await ignoreErrno('ENOENT', rados.mon.pools.removeSelfManagedSnapshot(image.data.id, id, options))
+  if (image.hasDataPool) await ignoreErrno('ENOENT', releaseSnapId(rados, image.data, id, options))
   await ignoreErrno('ENOENT', update(lifecycle.removeSnapshot(id)))
   return true
 }

@@ -1,0 +1,164 @@
+/*
+  Calls on images and files outlast an outage, and a pause of their process
+
+  The images are tested here because the files need this package's scripted MDS. The network and the time are simulated.
+*/
+import { systemClock } from '@cephwire/internal'
+import { MdsState } from '@cephwire/maps'
+import { SessionOp } from '@cephwire/messages/internal/mds'
+import { createMemoryNetwork } from '@cephwire/messenger/testing'
+import { connect } from '@cephwire/rados'
+import { Rbd } from '@cephwire/rbd'
+import { createTestMonitor } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
+import { useSimulatedTime } from '@cephwire/testing/time'
+import { expect } from 'chai'
+import { mapOf, Scene, track } from './support/scripted.js'
+import type { FileHandle } from '@cephwire/fs'
+import type { MemoryNetwork } from '@cephwire/messenger/testing'
+import type { Rados, RadosOptions } from '@cephwire/rados'
+import type { Image } from '@cephwire/rbd'
+import type { TestCluster } from '@cephwire/test-monitor'
+import type { StallListener } from '../src/client/stalls.js'
+
+describe('a client that is cut off or paused', () => {
+  const time = useSimulatedTime()
+  let network: MemoryNetwork
+  let cluster: TestCluster
+  let rados: Rados
+  let scene: Scene
+  let image: Image
+  let file: FileHandle
+
+  async function start(onStall?: StallListener, options: RadosOptions = {}): Promise<void> {
+    network = createMemoryNetwork({ clock: systemClock, random: () => 0.5, latency: [1, 1] })
+    cluster = await createTestMonitor({ osds: 1, listen: network.listen })
+    // The scripted MDS puts its files into the second pool.
+    for (const name of ['vms', 'data']) cluster.state.osdmap.addPool(name, { size: 1, pgNum: 1 })
+    rados = await connect({ monHost: cluster.monHost, key: cluster.adminKey, dial: network.dial, onStall, ...options })
+    const rbd = new Rbd(rados)
+    await rbd.create('vms/disk', 2 ** 20)
+    image = await rbd.open('vms/disk', { writable: true })
+    scene = new Scene(mapOf(1), [], onStall, rados)
+    file = await scene.fs.open('/file', 'r+')
+    await Promise.all([image.write('old'), file.write('old', 0)])
+  }
+
+  function cutOffMonitors(): void {
+    for (const { v2Addr } of cluster.monitors) network.fault('partition', { to: v2Addr })
+  }
+
+  afterEach(async () => {
+    scene.client.stop(() => new Error('The test has ended'))
+    scene.stalls?.close()
+    network.heal()
+    await time.run(rados.destroy().then(() => cluster.destroy()))
+  })
+
+  it('with onStall, writes to an image and a file outlast an outage of two minutes', async () => {
+    const reasons = new Set<string>()
+    await time.run(start(({ reason }) => reasons.add(reason).size > 0))
+    network.fault('partition')
+    const written = Promise.all([image.write('new'), file.write('new', 0)])
+    await time.advance(120_000)
+    network.heal()
+    await time.run(written)
+    expect([...reasons]).to.deep.equal(['slow', 'unreachable'])
+    expect(String(await time.run(image.read({ length: 3 })))).to.equal('new')
+  })
+
+  it('with onStall, calls that need the monitors are reported after 20 s, and outlast an outage of the monitors', async () => {
+    const hints = new Set<string>()
+    await time.run(start(({ hint }) => hints.add(hint).size > 0))
+    await time.run(image.createSnapshot('old'))
+    const rbd = new Rbd(rados)
+    await time.run(rbd.create('vms/other', 2 ** 20))
+    const other = await time.run(rbd.open('vms/other', { writable: true }))
+    cutOffMonitors()
+    // The first write takes the lock, which needs the latest osdmap.
+    const calls = Promise.all([other.write('new'), image.createSnapshot('new'), image.removeSnapshot('old')])
+    await time.advance(21_000)
+    expect([...hints]).to.deep.equal(['the monitors have not replied'])
+    await time.advance(150_000)
+    network.heal()
+    await time.run(calls)
+    expect(image.snapshots.map(({ name }) => name)).to.deep.equal(['new'])
+  })
+
+  for (const [limit, options, seconds, code] of [
+    ['onStall declines', { onStall: () => false }, 60, 'ERR_CEPH_RADOS_TIMEOUT'],
+    ['rados_mon_op_timeout is set', { config: { rados_mon_op_timeout: '45' } }, 45, 'ERR_CEPH_MON_TIMEOUT'],
+    ['rados_osd_op_timeout is set', { config: { rados_osd_op_timeout: '70' } }, 70, 'ERR_CEPH_MON_TIMEOUT']
+  ] as const) {
+    it(`a request to monitors that are cut off times out after ${seconds} s if ${limit}`, async () => {
+      await time.run(start(() => true, options))
+      cutOffMonitors()
+      const failing = rejection(rados.listPools())
+      expect(await time.measure(failing)).to.be.closeTo(seconds * 1000, 100)
+      expect(await failing).to.include({ code })
+    })
+  }
+
+  it('reads that reach their OSD before the MDS has renewed the session wait without polling, and then complete', async () => {
+    await time.run(start(() => true))
+    scene.mds.autoReply.sessions = false
+    await time.advance(30_000)
+    network.fault('refuse')
+    network.reset()
+    await time.advance(100)
+    const reads = Promise.all(Array.from({ length: 20 }, () => file.read({ position: 0, length: 3 })))
+    const outcome = track(reads)
+    await time.advance(40_000)
+    network.heal()
+    await time.advance(5000)
+    let checks = 0
+    const session = scene.client.ranks.sessionOf(0)!
+    Object.defineProperty(session, 'isLive', { configurable: true, get: () => ++checks < 0 })
+    await time.advance(1000)
+    Reflect.deleteProperty(session, 'isLive')
+    expect([outcome.state, checks]).to.deep.equal(['pending', 0])
+    scene.mds.session(SessionOp.Renewcaps, 3n)
+    expect((await time.run(reads)).map(({ bytesRead }) => bytesRead)).to.deep.equal(Array(20).fill(3))
+  })
+
+  it('a write that waits for the renewal of its MDS session continues after a failover', async () => {
+    await time.run(start(() => true))
+    scene.mds.autoReply.sessions = false
+    network.fault('partition')
+    const writing = file.write('new', 0)
+    await time.advance(70_000)
+    network.heal()
+    await time.advance(40_000)
+    scene.client.ranks.update(mapOf([2, MdsState.RECONNECT]))
+    await time.advance(100)
+    scene.client.ranks.update(mapOf(2))
+    expect(await time.run(writing)).to.include({ bytesWritten: 3 })
+  })
+
+  for (const seconds of [30, 60, 65, 600]) {
+    it(`writes to an image and a file succeed after the process was paused for ${seconds} s`, async () => {
+      await time.run(start())
+      const written = Promise.all([image.write('new'), file.write('new', 0)])
+      await time.advance(1)
+      time.pause(seconds * 1000)
+      await time.run(written)
+      expect(String(await time.run(image.read({ length: 3 })))).to.equal('new')
+    })
+  }
+
+  it('writes to an image and a file on a silent OSD time out on time, and also after a pause', async () => {
+    await time.run(start())
+    cluster.osd(0).faults = { silent: true }
+    const options = { timeout: 2000 }
+    const fail = (): Promise<unknown> =>
+      Promise.all([
+        rejection(image.write('new', options)),
+        rejection(file.write(Buffer.from('new'), { position: 0, ...options }))
+      ])
+    expect(await time.measure(fail())).to.equal(2000)
+    const failed = fail()
+    await time.advance(1)
+    time.pause(10_000)
+    expect(await time.measure(failed)).to.be.within(1000, 2000)
+  })
+})
