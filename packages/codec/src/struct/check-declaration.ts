@@ -36,7 +36,7 @@ export function checkInner(outer: string, type: unknown, name = `The argument of
   if ((type as { readonly rule?: unknown }).rule === undefined) return
   throw new TypeError(
     `${name} cannot come from since(), onlySince(), before(), named() or unused(), which apply to a whole field. ` +
-      `Put them outside, as in since(2, ${outer}(…))`
+      `Put them outside, as in since(2, ${outer}(…)) or before(2, ${outer}(…), ${outer}(…))`
   )
 }
 

@@ -41,6 +41,7 @@ export interface VersionFor {
    * lower.
    */
   readonly oldest?: number | undefined
+  /** Highest struct_v that this peer accepts. A decoded value of a higher version is encoded with `structV`. */
   readonly newest?: number | undefined
 }
 

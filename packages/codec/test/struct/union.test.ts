@@ -1,5 +1,5 @@
 import { CodecError, decode, encode, explain, fromHex, TruncatedError } from '@cephwire/codec'
-import { list, openEnumeration, record, since, string, u32, u8, union, versioned } from '@cephwire/codec/struct'
+import { before, list, openEnumeration, record, since, string, u32, u8, union, versioned } from '@cephwire/codec/struct'
 import { expect } from 'chai'
 import { acceptedTruncations } from '../support/round-trip.js'
 import type { Value } from '@cephwire/codec/struct'
@@ -87,5 +87,14 @@ describe('union()', () => {
     const value = decode(codec, input)
     expect(value).to.deep.equal({ open: { namespace: { type: 9, value: fromHex('aabb') } }, next: 5 })
     expect(encode(codec, value)).to.deep.equal(input)
+  })
+})
+
+describe('a union whose variants depend on the struct_v', () => {
+  it('since() or before() in a variant throws a TypeError that advises one union for each version', () => {
+    const tag = openEnumeration(u8, { user: 0 })
+    for (const variant of [() => record({ flags: since(2, u8) }), () => before(2, u8, u32)]) {
+      expect(() => union(tag, { user: variant() })).to.throw(TypeError, 'before(2, union(…), union(…))')
+    }
   })
 })
