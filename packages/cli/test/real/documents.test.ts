@@ -74,6 +74,15 @@ for (const release of releasesUnderTest()) {
       })
     }
 
+    it("the quick start of the messenger also runs on a monitor's msgr1 port", async () => {
+      const args = [/v1:[^,\]]+/.exec(cluster.monHost)![0], cluster.keyring]
+      const { code, stdout, stderr } = await runProgram(find('packages/messenger/README.md', 'MMonGetVersion'), {
+        args
+      }).ended
+      expect([code, stderr]).to.deep.equal([0, ''])
+      expect(stdout).to.match(/^\d+n\n$/)
+    })
+
     for (const [document, text, path, expected] of servers) {
       it(`the example HTTP server in ${document} that uses ${text}() responds to a request with the status of a real cluster`, async () => {
         const port = await freePort()
