@@ -1,5 +1,4 @@
-import { AuthMethodRejectedError } from '@cephwire/auth'
-import { MonCommandError, MonHuntError, MonTimeoutError, connect } from '@cephwire/mon-client'
+import { AuthMethodRejectedError, MonCommandError, MonHuntError, MonTimeoutError, connect } from '@cephwire/mon-client'
 
 try {
   const mon = await connect({ connectTimeout: 5000, commandTimeout: 10_000 })

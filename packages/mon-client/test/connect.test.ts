@@ -1,8 +1,8 @@
 import { createHook } from 'node:async_hooks'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { writeFileSync } from 'node:fs'
-import { AuthMethodRejectedError } from '@cephwire/auth'
-import { connect } from '@cephwire/mon-client'
+import { CryptoKey, CryptoKeyType } from '@cephwire/auth'
+import { AuthMethodRejectedError, connect } from '@cephwire/mon-client'
 import { inheritOptions } from '@cephwire/mon-client/internal'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { createTestCluster } from '@cephwire/test-monitor'
@@ -18,6 +18,18 @@ import type {
   WaitOptions,
   WatchOptions
 } from '@cephwire/mon-client'
+
+describe('connect() with a wrong key', () => {
+  it('connect() with a wrong key rejects with the AuthMethodRejectedError that mon-client exports', async () => {
+    const cluster = await createTestCluster({ monitors: 1 })
+    try {
+      const key = CryptoKey.generate(CryptoKeyType.Aes).toBase64()
+      await rejection(connect({ monHost: cluster.monHost, key, env: {} }), AuthMethodRejectedError)
+    } finally {
+      await cluster.close()
+    }
+  })
+})
 
 describe('A client after its key is rotated in the cluster', () => {
   const temporary = temporaryDirectory()
