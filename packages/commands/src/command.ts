@@ -15,8 +15,8 @@ export interface CommandArguments extends KnownArguments {}
 /**
  * Type of the JSON output of each command, by prefix. Extensible by module augmentation, like `CommandArguments`.
  *
- * `format` defaults to `json` only for the built-in entries, whose list may grow. Pass `format` if you depend on it, and
- * always for a command that you add.
+ * `format` defaults to `json` only for the built-in entries, whose list changes only in a major release. Pass `format`
+ * for a command that you add.
  */
 export interface CommandResults extends KnownResults {}
 
@@ -36,13 +36,18 @@ export type Command<P extends CommandPrefix = CommandPrefix> = {
  * Type of the JSON output of the command with prefix `P`, or `unknown` if `CommandResults` has no entry for it. If an
  * argument decides the shape of the output, the type `C` of the command object selects that shape.
  */
-export type CommandResult<P extends CommandPrefix, C = unknown> = [P] extends [never]
-  ? unknown
-  : P extends keyof KnownResults
-    ? Extract<CommandResults[P], (C extends unknown ? KnownResults<C> : never)[P]>
-    : P extends keyof CommandResults
-      ? CommandResults[P]
-      : unknown
+export type CommandResult<P extends CommandPrefix, C = unknown> =
+  // `C` is tested first, unless `P` ignores it. With `P` first, TypeScript 5 and 6 crash on a helper that is generic in `P`.
+  unknown extends C | ([P & keyof KnownResults] extends [never] ? unknown : never)
+    ? [P] extends [never]
+      ? unknown
+      : P extends keyof CommandResults
+        ? CommandResults[P]
+        : unknown
+    : Extract<
+        CommandResult<P>,
+        P extends keyof KnownResults ? (C extends unknown ? KnownResults<C> : never)[P] : unknown
+      >
 
 /**
  * Member of a parameter's union from which TypeScript infers `C`, the type of the argument. It resolves to `never`, so

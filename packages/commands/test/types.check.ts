@@ -94,6 +94,30 @@ export function decidedByArgument(id: number | undefined, stored: Command<'osd p
   command({ prefix: 'osd pool ls', details: 'detail' })
 }
 
+export function selectedByTypeArgument<C>(
+  names: CommandResult<'osd pool ls', { prefix: 'osd pool ls' }>,
+  details: CommandResult<'osd pool ls', { detail: 'detail' }>,
+  status: CommandResult<'status', C>
+): void {
+  names satisfies string[]
+  details satisfies PoolDetail[]
+  status.fsid satisfies string
+  names satisfies CommandResult<'osd out', C>
+}
+
+export function genericInThePrefix<P extends CommandPrefix, Other extends CommandPrefix, C>(
+  cmd: Command<P>,
+  selected: CommandResult<P, C>,
+  accept: (result: CommandResult<P>) => void,
+  acceptOther: (result: CommandResult<Other>) => void
+): void {
+  const result = command(cmd).json()
+  accept(result)
+  accept(selected)
+  // @ts-expect-error the result of another command
+  acceptOther(result)
+}
+
 export function wrong(anything: string, fields: { prefix: string }): void {
   // @ts-expect-error misspelled prefix
   command({ prefix: 'osd pool craete', pool: 'k8s' })

@@ -1,5 +1,6 @@
 /** Type-level tests that are compiled but never run: the calls that this package's types accept and reject. */
 import { connect, custom } from '@cephwire/mon-client'
+import type { Command, CommandPrefix, CommandResult } from '@cephwire/commands'
 import type { MonMap } from '@cephwire/maps'
 import type { CommandReply, MapVersions, MonClient, MonClientOptions, MonClientStatus } from '@cephwire/mon-client'
 
@@ -45,4 +46,27 @@ export async function check(client: MonClient): Promise<void> {
   await client.mgrCommand({ prefix: 'osd fd' })
   // @ts-expect-error fsid is read-only
   client.fsid = ''
+}
+
+/** A user's helper that is generic in the prefix. */
+async function until<P extends CommandPrefix>(
+  client: MonClient,
+  cmd: Command<P>,
+  isDone: (result: CommandResult<P>) => boolean
+): Promise<CommandResult<P>> {
+  for (;;) {
+    const result = (await client.command(cmd)).json()
+    if (isDone(result)) return result
+  }
+}
+
+export async function genericInThePrefix<P extends CommandPrefix>(
+  client: MonClient,
+  cmd: Command<P>,
+  results: CommandResult<P>[]
+): Promise<CommandReply<CommandResult<P>>> {
+  ;(await until(client, { prefix: 'health' }, ({ status }) => status === 'HEALTH_OK')).status satisfies string
+  const result = (await client.mgrCommand(cmd)).json()
+  results.push(result)
+  return client.command(cmd)
 }

@@ -9,7 +9,7 @@ import { Consumer, EXPECTED_OUTPUT } from './consumer.js'
 import { install, loadAll } from './install.js'
 import { packingErrors } from './packing.js'
 import { startRegistry } from './registry.js'
-import { typeErrors, writeTypedProgram } from './types.js'
+import { typeErrors, typescripts, writeTypedProgram } from './types.js'
 import { startMonitors, walk } from './walk.js'
 import type { Package } from './build-packages.js'
 import type { Installed } from './install.js'
@@ -54,12 +54,6 @@ try {
   console.log(error instanceof Error)
 }
 `
-
-/** Oldest supported, intermediate and current TypeScript version, each with its package name. */
-const typescripts = [
-  ['5.4', '@tsd/typescript'],
-  ['6.0', 'typescript']
-] as const
 
 const THIRD_PARTY = ['binary-parser', 'buffer-layout']
 
@@ -239,6 +233,19 @@ describe('a release', function () {
       }
     })
   }
+
+  it('a release of commands in which another command defaults to JSON is refused as a feature', async () => {
+    const path = join(copy, 'api/commands.api.md')
+    const report = readFileSync(path, 'utf8')
+    try {
+      writeFileSync(path, report.replace(/^export interface KnownResults.*\n/m, '$&    fsid: object;\n'))
+      expect(await refusal({ commands: 'minor' })).to.include(
+        'mon-client changes the default format of fsid: its plan has to say major'
+      )
+    } finally {
+      writeFileSync(path, report)
+    }
+  })
 
   it('a release of messenger that renames a function is refused as a feature', async () => {
     const files = await git('grep', '--files-with-matches', 'openLosslessSession', '--', 'api', 'packages')

@@ -3,6 +3,12 @@ import { join } from 'node:path'
 import { root, succeed } from '../../reliability/repository-copy.js'
 import type { Installed } from './install.js'
 
+/** The oldest supported TypeScript and the newest that is written in JavaScript, each with its package name. */
+export const typescripts = [
+  ['5.4', '@tsd/typescript'],
+  ['6.0', 'typescript']
+] as const
+
 /**
  * Writes a program that imports every entry point, each from the directory where its package is installed alone.
  * TypeScript resolves a package that occurs in several directories from the first one, so the smallest installations
