@@ -10,6 +10,7 @@ import semver from 'semver'
 import { root, workspacePackages } from '@cephwire/build/workspace.mjs'
 import { apiChange } from './api-change.mjs'
 import { problemOfCombination } from './combination.mjs'
+import { checkJsonDefaults } from './json-defaults.mjs'
 /** @import { Manifest } from '@cephwire/build/workspace.mjs' */
 
 const BUMPS = ['none', 'patch', 'minor', 'major']
@@ -51,10 +52,11 @@ function tagOf(name, version = manifestOf(name).version) {
 }
 
 /**
- * Checks that the plan of each package is as large as the change of its API reports since its last release.
+ * Checks that the plan of each package is as large as the change of its API since its last release.
  * @param {Map<string, string>} plan
  */
 function* checkSizes(plan) {
+  yield* checkJsonDefaults(git, tagOf('@cephwire/commands'), plan)
   for (const [name, bump] of plan) {
     const { needed, reason } = apiChange(git, tagOf(name), manifestOf(name))
     if (!isAtLeast(bump, needed)) yield `${name} ${reason}: its plan has to say ${needed}, not ${bump}`
