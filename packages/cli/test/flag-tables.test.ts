@@ -116,7 +116,7 @@ describe('a flag with an empty value', () => {
         .flatMap(([name, { args, flags }]) =>
           flags.filter(flag => flag in tool.valueFlags).map(flag => ({ name, args, flag }))
         )
-      // Each attempt starts a cluster, so only the long run tries every flag with every command.
+      // Each attempt starts a cluster, so only `test:full` tries every flag with every command.
       const onePerFlag = all.filter(each => each === all.find(({ flag }) => flag === each.flag))
       const sample = new Set([...sampled(onePerFlag, 6), ...onePerFlag.filter(({ flag }) => MEANS_NONE.includes(flag))])
       for (const { name, args, flag } of IS_FULL_SIZE ? all : sample) {

@@ -11,8 +11,8 @@ interface Manifest {
 }
 
 /**
- * Bundles a package into `dist`: one file per entry point, plus chunks for shared and dynamically imported
- * code. Dependencies stay imports. tsc emits the types.
+ * Bundles a package into `dist`: one file per entry point, plus chunks for shared code.
+ * Dependencies stay imports. tsc emits the types.
  */
 export async function bundleLibrary(directory: string, dist = join(directory, 'dist')): Promise<void> {
   const manifest = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as Manifest

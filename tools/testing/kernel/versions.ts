@@ -7,7 +7,7 @@ import { IS_FULL_SIZE } from '../sweep.js'
 /** The kernels of Debian 12. */
 export type KernelVersion = '6.1' | '6.12'
 
-/** Returns the kernels to test: both in the long run, and otherwise the newer one. */
+/** Returns the kernels to test: both in `test:full`, and otherwise the newer one. */
 export const kernelsUnderTest = (): KernelVersion[] => (IS_FULL_SIZE ? ['6.1', '6.12'] : ['6.12'])
 
 /** Returns the directory into which install.sh unpacks a kernel, beside the chroots of Ceph. */

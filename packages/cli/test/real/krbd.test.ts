@@ -1,5 +1,5 @@
 /*
-  The kernel's rbd driver as the neighbour of our commands, in the long run, and as a client of the in-memory cluster.
+  The kernel's rbd driver as the neighbour of our commands (only in `test:full`), and as a client of the in-memory cluster.
 */
 import { spawnSync } from 'node:child_process'
 import { createHash, randomBytes } from 'node:crypto'

@@ -188,7 +188,7 @@ describe('OSDMapsCollector', () => {
     )
   })
 
-  // Filling a gibibyte takes seconds, so this test belongs to the long run.
+  // Filling a gibibyte takes seconds, so this test runs only in `test:full`.
   if (IS_FULL_SIZE) {
     it('OSDMapsCollector throws a RangeError beyond 1 GiB', () => {
       const monitor = Object.assign(new Monitor(), { newest: 0xffffffff })

@@ -1,5 +1,5 @@
 /*
-  Each command is disturbed after its n-th request, for every n in the long run, and then run again. The images and objects
+  Each command is disturbed after its n-th request, for every n in `test:full`, and then run again. The images and objects
   must then be those of one undisturbed run.
 */
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'

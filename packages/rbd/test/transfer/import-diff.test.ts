@@ -282,7 +282,7 @@ describe('Image#importDiff() of a hand-assembled diff', () => {
   })
 
   it('importDiff() can be run again after many records of zeros, and still applies one that was missed', async () => {
-    // The records fill the buffer of the verification: in the long run by their number, and otherwise with the help of data.
+    // The records fill the buffer of the verification: in `test:full` by their number, and otherwise with the help of data.
     const [count, bytes] = [IS_FULL_SIZE ? 270_000 : 3, 68 * MiB]
     const image = await f.rbd.create('rbd/zeros', count * OBJECT + bytes)
     await fill(f.rbd, image.spec, [OBJECT, 1, 9])

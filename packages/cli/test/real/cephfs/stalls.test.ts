@@ -1,5 +1,5 @@
 /*
-  Commands during a stall of the cluster. In the long run it lasts three times as long as their default timeout.
+  Commands during a stall of the cluster. In `test:full` it lasts three times as long as their default timeout.
 */
 import { execFileSync, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'

@@ -132,7 +132,7 @@ describeWithTestbed(testbed => {
       expect(moves, 'the number of directories that were moved with entries').to.be.at.least(ROUNDS)
     })
 
-    it('a call that is aborted at random neither tears a log nor changes the result of the next call', async () => {
+    it('a call that is aborted at random neither leaves part of a line in a log nor changes the result of the next call', async () => {
       const [log, file] = [`${dir}/log`, `${dir}/file`]
       const handle = await fs.open(log, 'a')
       let aborts = 0

@@ -96,7 +96,7 @@ describeWithTestbed(testbed => {
         })
       }
       const fault = async (ours: Client, count: number): Promise<void> => {
-        // Only a long run stops the rank again.
+        // Only `test:full` stops the rank again.
         if (count % 20 === 19) {
           for (const name of ['a', 'b']) await exportTo(0, `${root}/${name}`)
           return await second.setRanks(1)
