@@ -45,10 +45,10 @@ export type RunStep = <T>(work: (call: Call) => Promise<T>) => Promise<T>
 
 export type OnStored = (end: number) => void
 
-/** Splits a range into aligned chunks. */
-export function* split(start: number, end: number): Generator<Extent, void, undefined> {
+/** Splits a range into aligned chunks, none of which crosses a multiple of `unit`. */
+export function* split(start: number, end: number, unit: number = CHUNK_BYTES): Generator<Extent, void, undefined> {
   for (let offset = start; offset < end;) {
-    const length = Math.min(CHUNK_BYTES - (offset % CHUNK_BYTES), end - offset)
+    const length = Math.min(CHUNK_BYTES - (offset % CHUNK_BYTES), unit - (offset % unit), end - offset)
     yield { offset, length }
     offset += length
   }
@@ -307,7 +307,11 @@ export class FileIo implements Target {
         }
       }
     }
-    await forEachChunk(position, end, writeChunk)
+    // An append has one op in flight, so that no gap lies below the size. For a striped file that would be in vain,
+    // since the MDS recovers a wrong size.
+    if (this.appends && !state.isStriped) {
+      for (const chunk of split(position, end, state.data.layout.stripeUnit)) await writeChunk(chunk)
+    } else await forEachChunk(position, end, writeChunk)
     if (needs.sync || (state.isStriped && end >= state.size)) await this.sync(call)
     return end
   }

@@ -1,7 +1,11 @@
+import { pipeline } from 'node:stream/promises'
 import { MdsOp } from '@cephwire/messages/internal/mds'
 import { expect } from 'chai'
 import { dataOf } from '../../src/file/file-io.js'
-import { file, useScenes } from '../support/scripted.js'
+import { file, MiB, track, useScenes } from '../support/scripted.js'
+import type { InodeStat } from '@cephwire/messages/internal/mds'
+import type { CephFs } from '../../src/index.js'
+import type { Scene } from '../support/scripted.js'
 
 describe('sparse reads', () => {
   it('a sparse read omits aligned blocks of zeros, and keeps the zeros beside data', () => {
@@ -33,5 +37,84 @@ describe('writes to a file with capabilities', () => {
     mds.reply({}, removals[0])
     await Promise.all(writes)
     expect(osds.ops.map(({ data }) => String(data))).to.deep.equal(['1', '2', '3'])
+  })
+})
+
+describe('the order of appends', () => {
+  const createScene = useScenes()
+  const KiB = 1024
+
+  /** Returns a scene whose OSDs hold each write, with a file that ends one byte before its first stripe unit does. */
+  async function start(changes: Partial<InodeStat['layout']> = {}): Promise<Scene> {
+    const scene = await createScene()
+    const layout = { ...file().layout, ...changes }
+    const inode = file({ layout, size: BigInt(layout.stripeUnit - 1), maxSize: BigInt(64 * MiB) })
+    scene.mds.override = ({ path }) => (path.path.endsWith('file') || path.ino === inode.ino ? { inode } : undefined)
+    scene.osds.holdsWrites = true
+    return scene
+  }
+
+  /** Acknowledges the writes in rounds. Returns the lengths of those that were in flight together. */
+  async function roundsOf(scene: Scene): Promise<number[][]> {
+    const rounds: number[][] = []
+    for (;;) {
+      await scene.settle()
+      const ops = scene.osds.ops.splice(0)
+      if (ops.length === 0) return rounds
+      rounds.push(ops.map(({ data }) => data!.length))
+      for (const { complete } of ops) complete()
+    }
+  }
+
+  for (const [name, append] of Object.entries<(fs: CephFs, data: Buffer) => Promise<unknown>>({
+    'appendFile()': (fs, data) => fs.appendFile('/file', data),
+    'a handle that appends': async (fs, data) => (await fs.open('/file', 'a')).write(data),
+    'a write stream that appends': (fs, data) => pipeline([data], fs.createWriteStream('/file', { flags: 'a' }))
+  })) {
+    for (const unit of [4 * MiB, 192 * KiB]) {
+      it(`${name} writes to an object of ${unit / KiB} KiB only after the previous one has its data`, async () => {
+        const scene = await start({ stripeUnit: unit, objectSize: unit })
+        const appending = track(append(scene.fs, Buffer.alloc(unit + 3)))
+        const rounds = await roundsOf(scene)
+        expect(appending.state).to.equal('resolved')
+        expect(rounds.filter(lengths => lengths.length > 1)).to.deep.equal([])
+        expect([rounds[0], rounds.flat().reduce((sum, length) => sum + length)]).to.deep.equal([[1], unit + 3])
+      })
+    }
+  }
+
+  it('an append to a striped file, and a write at a position, go to several objects at once', async () => {
+    const striped = await start({ stripeUnit: 64 * KiB, stripeCount: 2 })
+    track(striped.fs.appendFile('/file', 'abc'))
+    const plain = await start()
+    track((await plain.fs.open('/file', 'r+')).write('abc', 4 * MiB - 1))
+    expect([await roundsOf(striped), await roundsOf(plain)]).to.deep.equal([[[1, 2]], [[1, 2]]])
+  })
+
+  it('an aborted append stores nothing after the chunk that is in flight', async () => {
+    const scene = await start()
+    const stop = new AbortController()
+    track(scene.fs.appendFile('/file', 'abc', { signal: stop.signal }))
+    await scene.settle()
+    stop.abort()
+    expect(await roundsOf(scene)).to.deep.equal([[1]])
+  })
+
+  it('truncate() waits for the chunk that an aborted stream has left in flight, so that a resumed upload does not repeat it', async () => {
+    const scene = await start()
+    const stop = new AbortController()
+    const stream = scene.fs.createWriteStream('/file', { flags: 'a', signal: stop.signal })
+    track(pipeline(['abc'], stream))
+    await scene.settle()
+    stop.abort()
+    await scene.settle()
+    expect(stream.closed).to.equal(true)
+    const { size } = await scene.fs.stat('/file')
+    track(scene.fs.truncate('/file', size))
+    await scene.settle()
+    const truncations = (): unknown[] => scene.mds.requests.filter(({ op }) => op === MdsOp.Setattr)
+    expect([size, truncations().length]).to.deep.equal([4 * MiB - 1, 0])
+    await roundsOf(scene)
+    expect(truncations()).to.have.length(1)
   })
 })
