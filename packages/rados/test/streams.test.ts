@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
 import { systemClock } from '@cephwire/internal'
 import { Striper } from '@cephwire/rados'
 import { transfer } from '@cephwire/testing/api-rules'
@@ -81,4 +82,40 @@ describe('read streams', () => {
       expect(bytes).to.equal(CONTENT.length)
     })
   }
+})
+
+describe('write streams', () => {
+  const s = useSimulation()
+  const CHUNK_BYTES = 100
+
+  for (const [ending, end] of Object.entries<(stop: AbortController) => unknown>({
+    'is aborted': stop => stop.abort(),
+    'is aborted after a lost connection': stop => {
+      s.network.reset({ to: s.primary.addr })
+      stop.abort()
+    },
+    'times out': () => s.network.fault('partition', { to: s.primary.addr })
+  })) {
+    it(`the write stream of an object that ${ending} leaves no gap, and can be resumed from the size`, async () => {
+      const stop = new AbortController()
+      const options = { chunkBytes: CHUNK_BYTES, timeout: 1000, signal: stop.signal }
+      const failure = rejection(pipeline([CONTENT], s.pool.createWriteStream('new', options)))
+      await s.time.run(systemClock.sleep(35))
+      end(stop)
+      await s.time.run(failure)
+      s.network.heal()
+      const { size } = await s.time.run(s.pool.stat('new'))
+      expect(size).to.be.within(CHUNK_BYTES, CONTENT.length - 1)
+      await s.time.run(pipeline([CONTENT.subarray(size)], s.pool.createWriteStream('new', { start: size })))
+      expect(await s.time.run(s.pool.read('new'))).to.deep.equal(CONTENT)
+    })
+  }
+
+  it('a write stream that fails before its first chunk leaves the old content of its object', async () => {
+    await s.time.run(s.pool.writeFull('a', 'old'))
+    const stream = s.pool.createWriteStream('a')
+    stream.write('new')
+    stream.destroy()
+    expect(await s.time.run(s.pool.read('a', 'utf8'))).to.equal('old')
+  })
 })
