@@ -57,7 +57,7 @@ export async function acceptV2(stream: FrameStream, init: AcceptHandshakeInit): 
   // The pre-auth frame size limit stays in force until the session is established.
   stream.authenticated()
   context.phase = 'READY'
-  return createWireV2(stream, { revision, conMode, peerType, ident, globalId, selfAddr })
+  return createWireV2(stream, { revision, conMode, peerType, ident, globalId, selfAddr, selfFeatures: init.features })
 }
 
 async function authenticate(

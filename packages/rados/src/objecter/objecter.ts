@@ -69,7 +69,7 @@ import { Throttle } from './throttle.js'
 import { lengthOf, PendingProbes, PROBE_BYTES, probeBudget, probeFor } from './whole-reads.js'
 import type { OsdMap } from '@cephwire/maps'
 import type { MOSDOpReply } from '@cephwire/messages'
-import type { OutgoingMessage } from '@cephwire/messenger'
+import type { Connection, OutgoingMessage } from '@cephwire/messenger'
 import type { MonClient } from '@cephwire/mon-client'
 import type { ErrorFactory, ObjectRef, TimeoutCause } from '../errors.js'
 import type { OpOwner, Outcome, Request } from './op.js'
@@ -152,7 +152,7 @@ export class Objecter {
       onClose: failure => this.#stop(failure === undefined ? closedError : oversizedError('The osdmap is', failure))
     })
     this.#sessions = new OsdSessions<Op>(mon, this.osdmap, {
-      encode: (op, features, globalId) => this.#encode(op, features, globalId),
+      encode: (op, connection) => this.#encode(op, connection),
       locate: locateOp,
       priority: () => settingsOf(mon).priority,
       keepaliveFactor: session => keepaliveFactor(session.ops, this.#throttle.bytes),
@@ -280,10 +280,10 @@ export class Objecter {
   }
 
   /** Encodes an op for its session, or holds or fails the op and returns undefined. */
-  #encode(op: Op, features: bigint, globalId: bigint): OutgoingMessage | undefined {
+  #encode(op: Op, connection: Connection): OutgoingMessage | undefined {
     try {
       const hold = op.request.beforeSend?.()
-      if (hold === undefined) return encodeOp(op, features, globalId, settingsOf(this.#mon).priority)
+      if (hold === undefined) return encodeOp(op, connection, settingsOf(this.#mon).priority)
       this.#hold(op, hold)
       return undefined
     } catch (error) {

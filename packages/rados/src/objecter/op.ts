@@ -3,11 +3,12 @@ import { encodeMessage, MOSDOp } from '@cephwire/messages'
 import { copyBuffer, systemClock } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, OsdOpCode, OsdOpFlag } from '@cephwire/messages/internal/osd-ops'
 import { ConnectionFaultError } from '@cephwire/messenger'
+import { selfFeaturesOf } from '@cephwire/messenger/internal'
 import { errorForResult, RadosOutcomeUnknownError, RadosTimeoutError, withMayHaveExecuted } from '../errors.js'
 import { EMPTY, inputBytes } from '../steps/step.js'
 import { nextTid } from './ids.js'
 import type { MOSDOpReply } from '@cephwire/messages'
-import type { OutgoingMessage } from '@cephwire/messenger'
+import type { Connection, OutgoingMessage } from '@cephwire/messenger'
 import type { ErrorFactory, ObjectRef, TimeoutCause } from '../errors.js'
 import type { Step } from '../steps.js'
 import type { Timed } from './op-deadlines.js'
@@ -164,7 +165,8 @@ export class Op implements SessionOp, Timed {
  * @throws RadosOutcomeUnknownError for a write that was sent under another global_id: the OSD could not detect the duplicate
  * @throws CodecError for a request that cannot be encoded
  */
-export function encodeOp(op: Op, features: bigint, globalId: bigint, priority: number): OutgoingMessage {
+export function encodeOp(op: Op, connection: Connection, priority: number): OutgoingMessage {
+  const { peer, globalId } = connection
   const { request, steps, target, attempts } = op
   // A write that was first sent just before its deadline would end with an unknown outcome on a healthy OSD.
   if (op.globalId === undefined && request.writes && request.since === undefined) op.restartTimeout()
@@ -200,9 +202,10 @@ export function encodeOp(op: Op, features: bigint, globalId: bigint, priority: n
       snapSeq: seq,
       snaps,
       retryAttempt: attempts,
-      features
+      // The OSD takes these for the features of the client.
+      features: selfFeaturesOf(connection)
     },
-    features
+    peer.features
   )
   const data = steps.length === 1 ? steps[0]!.input : joined(steps.map(({ input }) => input))
   // Fields are listed explicitly: an object spread with more fields is slower than the encoding itself.

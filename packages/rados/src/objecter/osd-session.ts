@@ -53,12 +53,8 @@ export interface OpLocation {
 
 /** Callbacks from an OSD session to the objecter. */
 export interface SessionHandler<Op extends SessionOp> {
-  /**
-   * Encodes the MOSDOp for the next attempt of an op. Returns undefined if the op must not be sent.
-   *
-   * @param globalId the global_id under which the connection was authenticated
-   */
-  readonly encode: (op: Op, features: bigint, globalId: bigint) => OutgoingMessage | undefined
+  /** Encodes the MOSDOp for the next attempt of an op. Returns undefined if the op must not be sent. */
+  readonly encode: (op: Op, connection: Connection) => OutgoingMessage | undefined
   readonly locate: (op: Op) => OpLocation
   /** Returns the message priority of ops. */
   readonly priority: () => number
@@ -262,7 +258,7 @@ export class OsdSession<Op extends SessionOp> {
     const connection = this.#connection!
     // If the connection has just closed, the next one sends the op.
     if (connection.state !== 'ready') return
-    const message = this.#host.encode(op, connection.peer.features, connection.globalId)
+    const message = this.#host.encode(op, connection)
     if (message === undefined) return
     op.state = 'sent'
     try {

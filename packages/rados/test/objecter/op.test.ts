@@ -1,8 +1,46 @@
-import { CodecError } from '@cephwire/codec'
+import { CephFeature, CodecError, haveFeature } from '@cephwire/codec'
+import { decodeFront, MOSDOp } from '@cephwire/messages'
+import { connect } from '@cephwire/rados'
 import { expect } from 'chai'
 import { outputsOf, timeoutCauseOf } from '../../src/objecter/op.js'
+import { useSimulation } from '../support/simulation.js'
 import type { MOSDOpReply } from '@cephwire/messages'
+import type { Connection, Message, OutgoingMessage } from '@cephwire/messenger'
 import type { Request } from '../../src/objecter/op.js'
+
+describe('encodeOp()', () => {
+  const s = useSimulation()
+
+  /** Returns the features in the MOSDOp of a read, and those that the OSD has received in the handshake. */
+  async function featuresOf(options: Parameters<typeof connect>[0]): Promise<{ inOp: bigint; advertised: bigint }> {
+    const { monHost, adminKey: key } = s.cluster
+    const rados = await connect({ monHost, key, dial: s.network.dial, ...options })
+    const prototype = Object.getPrototypeOf(s.primary.connections[0]) as Connection
+    const send = Reflect.get(prototype, 'send')
+    let inOp = 0n
+    prototype.send = function (message: OutgoingMessage) {
+      if (message.type === MOSDOp.type) inOp = decodeFront(MOSDOp, message as Message).features
+      return send.call(this, message)
+    }
+    try {
+      await (await rados.openPool('data')).stat('a')
+      return { inOp, advertised: s.primary.connections.at(-1)!.peer.features }
+    } finally {
+      prototype.send = send
+      await rados.close()
+    }
+  }
+
+  for (const msMode of ['crc', 'legacy'] as const) {
+    it(`an MOSDOp carries the features that the client has advertised, not those of the OSD (${msMode})`, async () => {
+      const usual = await s.time.run(featuresOf({ msMode }))
+      expect(usual.inOp).to.equal(usual.advertised)
+      expect(haveFeature(usual.inOp, CephFeature.SERVER_UMBRELLA)).to.equal(false)
+      const features = usual.advertised & ~CephFeature.OSD_PRIMARY_AFFINITY
+      expect(await s.time.run(featuresOf({ msMode, features }))).to.deep.equal({ inOp: features, advertised: features })
+    })
+  }
+})
 
 describe('timeoutCauseOf()', () => {
   it('the timeout of an op in a backoff names the PG, and the command that says why it is inactive', () => {
