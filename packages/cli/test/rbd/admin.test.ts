@@ -141,6 +141,30 @@ describe('cephwire rbd: arguments, errors and administration', () => {
     })
   }
 
+  for (const [line, removal, expected] of [
+    ['du -p orphans', 'snap rm orphans/b@s', { code: 0, rows: 'a b c', warnings: 'a b c' }],
+    ['du -p orphans', 'rm orphans/a', { code: 0, rows: 'b@s b c', warnings: 'a b c' }],
+    ['du orphans/b', 'snap rm orphans/b@s', { code: 0, rows: 'b', warnings: 'b' }],
+    ['du orphans/a', 'rm orphans/a', { code: 2, rows: undefined, warnings: 'a' }]
+  ] as const) {
+    it(`\`cephwire rbd ${line}\` ${expected.code === 0 ? 'prints the rest' : 'fails'} if \`rbd ${removal}\` runs meanwhile`, async () => {
+      await script(...['a', 'b', 'c'].map(name => `create orphans/${name} -s 1 --image-feature layering`))
+      await script('snap create orphans/b@s')
+      // The removal comes after all images have been opened.
+      const diff = Reflect.get(Image.prototype, 'diff')
+      let removing: Promise<string> | undefined
+      Image.prototype.diff = async function* (options) {
+        await (removing ??= script(removal))
+        yield* diff.call(this, options)
+      }
+      const { code, stdout, stderr } = await rbd(line).finally(() => (Image.prototype.diff = diff))
+      await script('snap purge orphans/b', 'rm orphans/b', 'rm orphans/c')
+      await rbd('rm orphans/a')
+      const [rows, warnings] = [stdout.match(/^[a-z@]+/gm), stderr.match(/(?<=not enabled for )\w/g)]
+      expect({ code, rows: rows?.join(' '), warnings: warnings?.join(' ') }).to.deep.equal(expected)
+    })
+  }
+
   it('rbd create --thick-provision allocates the whole image', async () => {
     expect(await script('create thick -s 100K --object-size 64K --thick-provision', 'du thick --exact')).to.match(
       /100 KiB +100 KiB/

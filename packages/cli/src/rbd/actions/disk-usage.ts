@@ -1,5 +1,6 @@
 import { Errno } from '@cephwire/codec'
 import { forEachConcurrent, formatBytes } from '@cephwire/internal'
+import { isErrno } from '@cephwire/rados'
 import { printStderr } from '../../io.js'
 import { ToolError } from '../../tool/error.js'
 import { printResult, withSummaryLine, notFoundError, openHead, openPool, withRbdErrorPrefix } from '../context.js'
@@ -33,8 +34,9 @@ export async function diskUsage(context: RbdContext): Promise<void> {
     throw invalidArgumentError('image name was not specified')
   const pool = await openPool(context)
   const report = async (): Promise<void> => {
-    const { results: images, failure } = await openSelected(context, pool)
-    await printUsage(context, await usageOfAll(context, images))
+    const opened = await openSelected(context, pool)
+    const { results: rows, failure = opened.failure } = await usageOfAll(context, pool, opened.results)
+    await printUsage(context, rows)
     if (failure !== undefined) throw failure
   }
   await withSummaryLine('rbd: du failed', report())
@@ -49,7 +51,7 @@ async function openSelected(context: RbdContext, pool: Pool): Promise<Visited<Im
     return forEachImage(context, pool, list, image => image.read({ ...op, length: 0 }).then(() => image))
   }
   const isListed = (await list()).some(({ name }) => name === target.image)
-  if (!isListed) throw notFoundError(`specified image ${target.image} is not found.`)
+  if (!isListed) throw imageNotFoundError(target.image)
   return { results: [await openHead(context)] }
 }
 
@@ -73,19 +75,45 @@ async function printUsage(context: RbdContext, rows: readonly Usage[]): Promise<
   )
 }
 
-async function usageOfAll(context: RbdContext, images: readonly Image[]): Promise<readonly Usage[]> {
+async function usageOfAll(context: RbdContext, pool: Pool, images: readonly Image[]): Promise<Visited<Usage>> {
   for (const { name } of images.filter(({ features }) => !features.has('fast-diff'))) {
     await printStderr(context.io, `warning: fast-diff map is not enabled for ${name}. operation may be slow.`)
   }
   const versions = images.flatMap(image => versionsOf(context, image))
   const rows: Usage[] = []
-  await forEachConcurrent(
-    versions.entries(),
-    async ([i, version]) => (rows[i] = await usageOf(context, version)),
-    DIFF_CONCURRENCY
-  )
-  return rows
+  const changed = new Set<string>()
+  const measure = async ([i, version]: [number, Version]): Promise<void> => {
+    try {
+      rows[i] = await usageOf(context, version)
+    } catch (error) {
+      if (!(error instanceof ToolError && isErrno(error.cause, 'ENOENT'))) throw error
+      changed.add(version.image.id)
+    }
+  }
+  await forEachConcurrent(versions.entries(), measure, DIFF_CONCURRENCY)
+  if (changed.size === 0) return { results: rows }
+  const again = await measureAgain(context, pool, changed)
+  const results = [...rows.filter(({ id }) => !changed.has(id)), ...again.results.flat()]
+  const order = new Map(images.map(({ id }, i) => [id, i]))
+  return { ...again, results: results.sort((a, b) => order.get(a.id)! - order.get(b.id)!) }
 }
+
+/** Measures the images that have lost a snapshot since they were opened, and skips those that have been removed. */
+async function measureAgain(context: RbdContext, pool: Pool, ids: ReadonlySet<string>): Promise<Visited<Usage[]>> {
+  const { rbd, target, op } = context
+  const list = async (): Promise<readonly ListedImage[]> => {
+    const remaining = (await all(rbd.list(pool, op))).filter(({ id }) => ids.has(id))
+    if (target.image !== undefined && remaining.length === 0) throw imageNotFoundError(target.image)
+    return remaining
+  }
+  return forEachImage(context, pool, list, async image => {
+    const rows: Usage[] = []
+    for (const version of versionsOf(context, image)) rows.push(await usageOf(context, version))
+    return rows
+  })
+}
+
+const imageNotFoundError = (name: string): Error => notFoundError(`specified image ${name} is not found.`)
 
 /** A snapshot or the HEAD of an image, with the snapshot that precedes it. */
 interface Version {
