@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { setMaxListeners } from 'node:events'
 import * as fs from 'node:fs'
 import { constants } from 'node:os'
@@ -15,6 +16,7 @@ import { localFileSystem } from '../../src/cephfs/tree/local.js'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
 import { readTree, writeTree } from '../support/trees.js'
+import type { ChildProcess } from 'node:child_process'
 import type { CephfsFlags } from '../../src/cephfs/arguments.js'
 import type { Entry, FileSystem } from '../../src/cephfs/tree/file-system.js'
 import type { FakeIo } from '../support/io.js'
@@ -363,6 +365,66 @@ describe('copying between two file systems', () => {
         }
       }
     )
+
+    describeWith('with another ls', ['Linux'], () => {
+      const path = process.env['PATH']
+      afterEach(() => (process.env['PATH'] = path))
+
+      /** Makes a shell script the only program in PATH, as `ls`. */
+      function installLs(script: string | undefined, mode = 0o755): void {
+        fs.mkdirSync(`${base}/bin`)
+        if (script !== undefined) fs.writeFileSync(`${base}/bin/ls`, `#!/bin/sh\nPATH='${path}'\n${script}`, { mode })
+        process.env['PATH'] = `${base}/bin`
+      }
+
+      for (const [what, script, mode] of [
+        ['cannot be started', '', 0o644],
+        ['cannot load its libraries', 'exit 127', 0o755],
+        ['is killed', 'kill -KILL $$', 0o755]
+      ] as const) {
+        it(`a file is not replaced if the ls that looks for its ACL ${what}, and the next file tries again`, async () => {
+          const [before, destination] = [readTree(to), localFileSystem()]
+          writeTree(from, { a: 'changed' })
+          installLs(script, mode)
+          const { exitCode, stderr } = await syncTree({ destination })
+          expect([exitCode, readTree(to)]).to.deep.equal([1, before])
+          expect(stderr).to.include(`${from}/a: cannot run ls for local ACLs`)
+          process.env['PATH'] = path
+          expect(await syncTree({ destination })).to.include({ exitCode: 0, stderr: '' })
+        })
+      }
+
+      for (const [what, script] of [
+        ['is missing', undefined],
+        ['refuses the options of GNU', 'exit 1']
+      ] as const) {
+        itWith(`a replaced file loses its ACL without a warning if ls ${what}`, ['setfacl'], async () => {
+          execFileSync('setfacl', ['-m', 'u::rw,u:1234:r,g::-,o::-', `${to}/a`])
+          installLs(script)
+          const result = await get([`${from}/a`, to], { destination: localFileSystem() })
+          process.env['PATH'] = path
+          expect(result).to.include({ exitCode: 0, stderr: '' })
+          const acl = execFileSync('getfacl', ['-cn', 'a'], { cwd: to, encoding: 'utf8' })
+          expect(acl.trim().split('\n')).to.deep.equal(['user::rw-', 'group::r--', 'other::---'])
+        })
+      }
+
+      it('at most four ls run at a time', async () => {
+        const names = Array.from({ length: 12 }, (_, i) => `d${i}`)
+        writeTree(to, Object.fromEntries(names.map(name => [name, {}])))
+        const children: ChildProcess[] = []
+        let peak = 0
+        const count = (message: unknown): void => {
+          children.push((message as { process: ChildProcess }).process)
+          peak = Math.max(peak, children.filter(({ exitCode }) => exitCode === null).length)
+        }
+        const local = localFileSystem()
+        subscribe('child_process', count)
+        const finding = Promise.all(names.map(name => local.hasXattrs(`${to}/${name}/.`)))
+        await finding.finally(() => unsubscribe('child_process', count))
+        expect(peak).to.be.within(1, 4)
+      })
+    })
 
     it('a replaced file whose ACL cannot be copied becomes private', async () => {
       const destination = { hasXattrs: () => Promise.resolve(true), copyAcl: () => Promise.resolve(false) }

@@ -7,6 +7,8 @@ import { once } from 'node:events'
 import { promises as fs } from 'node:fs'
 import { posix } from 'node:path'
 import { createInterface } from 'node:readline'
+import { Semaphore } from '@cephwire/internal/tasks'
+import { ToolError } from '../../tool/error.js'
 import type { PathLike } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 
@@ -16,8 +18,16 @@ const O_PATH = 0o10000000
 const LINE_WITH_ACL = /^ *(\d+) \S{10}\+[ \d,]+\w{3} +\d+ +[\d:]+ (.*)/
 /** The line with which `ls -R` begins a directory. */
 const HEADING = /^\/dev\/fd\/3\/(.*):$/
+/** Highest exit code with which `ls` and `cp` report a failure. A higher one is that of the dynamic loader. */
+const MAX_OWN_EXIT_CODE = 2
 
-/** Runs a program that has the files as /dev/fd/3 and up. Returns false if it is missing or fails. */
+/** Limits the child processes, since a container may allow few tasks. */
+const children = new Semaphore(4)
+
+/**
+ * Runs a program that has the files as /dev/fd/3 and up. Returns false if it is missing, is aborted or reports a failure.
+ * @throws ToolError if the program cannot be started, or is killed
+ */
 async function run(
   command: string,
   paths: readonly PathLike[],
@@ -26,6 +36,7 @@ async function run(
 ): Promise<boolean> {
   const [program = '', ...args] = command.split(' ')
   const files: FileHandle[] = []
+  await children.acquire()
   try {
     for (const path of paths) files.push(await fs.open(path, O_PATH))
     const env = { PATH: process.env['PATH'], LC_ALL: 'C' }
@@ -36,13 +47,24 @@ async function run(
     })
     if (onLine !== undefined && child.stdout) createInterface({ input: child.stdout }).on('line', onLine)
     return await once(child, 'close').then(
-      ([code]) => code === 0,
-      () => false
+      ([code, killedBy]) => {
+        if (killedBy === null && code <= MAX_OWN_EXIT_CODE) return code === 0
+        throw notRunError(program, `it ended with ${killedBy ?? `exit code ${code}`}`)
+      },
+      (cause: unknown) => {
+        const { code, message } = cause as NodeJS.ErrnoException
+        if (code === 'ENOENT' || signal?.aborted === true) return false
+        throw notRunError(program, message, cause)
+      }
     )
   } finally {
+    children.release()
     await Promise.all(files.map(file => file.close()))
   }
 }
+
+const notRunError = (program: string, what: string, cause?: unknown): ToolError =>
+  new ToolError(`cannot run ${program} for local ACLs (${what}): check the limits on processes and memory`, { cause })
 
 /** Returns the inode numbers of those entries of a directory that have an ACL, including `.`. */
 export async function findAcls(directory: PathLike): Promise<Set<bigint>> {

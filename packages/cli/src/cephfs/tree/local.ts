@@ -86,6 +86,8 @@ export function localFileSystem(platform: NodeJS.Platform = process.platform): F
       const finding = aclsByDirectory.get(directory) ?? findAcls(raw(directory))
       if (aclsByDirectory.size >= MAX_ACL_DIRECTORIES) aclsByDirectory.clear()
       aclsByDirectory.set(directory, finding)
+      // After a failure, the next file tries again.
+      finding.catch(() => aclsByDirectory.delete(directory))
       const acls = await finding
       return acls.size > 0 && acls.has((await fs.lstat(raw(path), { bigint: true })).ino)
     },
