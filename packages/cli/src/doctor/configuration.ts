@@ -37,10 +37,12 @@ export async function checkConfiguration(
 }
 
 function details({ sources, msMode, fsid, authMethods }: ResolvedConfig): readonly string[] {
+  // The client tries `none` only if the configuration names it.
+  const methods = sources['authMethods'] === 'default' ? ['cephx'] : authMethods
   return [
     `monitors: ${source(sources['monitors'])}`,
     `key: ${source(sources['key'])}`,
-    `authentication ${authMethods.join(', ')}: ${source(sources['authMethods'])}`,
+    `authentication ${methods.join(', ')}: ${source(sources['authMethods'])}`,
     `mode ${msMode}: ${source(sources['msMode'])}`,
     ...(fsid === undefined ? [] : [`fsid: ${source(sources['fsid'])}`])
   ]

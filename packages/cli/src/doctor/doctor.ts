@@ -92,7 +92,8 @@ async function runChecks(line: CommandLine, { env, signal }: Pick<Io, 'env' | 's
   if (config === undefined || isInvalid) return [...before, ...proxyChecks([])]
   const timeout = (options.connectTimeout ?? Math.min(config.connectTimeout, DEFAULT_TIMEOUT_MS)) || DEFAULT_TIMEOUT_MS
   const started = performance.now()
-  const remainingMs = (part: number): number => Math.max(MIN_STAGE_MS, timeout * part - (performance.now() - started))
+  const remainingMs = (part: number): number =>
+    Math.max(MIN_STAGE_MS, Math.round(timeout * part - (performance.now() - started)))
 
   const [monHost, keys] = await Promise.all([
     withTimeout(remainingMs(DNS_DEADLINE), signal, signal => checkMonHost(config, { signal })),

@@ -61,7 +61,7 @@ export async function queryCluster(
   }
   try {
     const session = client.session
-    const remainingMs = (): number => Math.max(1, timeout - (performance.now() - started))
+    const remainingMs = (): number => Math.max(1, Math.round(timeout - (performance.now() - started)))
     const isEncrypted = session?.conMode === ConMode.Secure
     const all = Object.entries({ ...queries, ...(isEncrypted && { entity: { prefix: 'auth get', entity } }) })
     const replies = await Promise.all(

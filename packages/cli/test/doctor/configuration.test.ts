@@ -24,7 +24,7 @@ describe('cephwire doctor: configuration', function () {
         details: [
           `monitors: ${conf}:3 [global]`,
           'key: CEPH_KEYRING',
-          'authentication cephx, none: the default',
+          'authentication cephx: the default',
           `mode crc: ${conf}:5 [client.x]`,
           `fsid: ${conf}:2 [global]`
         ]

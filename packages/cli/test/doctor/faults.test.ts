@@ -75,7 +75,9 @@ describe('cephwire doctor: monitor fault injection', function () {
   ]
   for (const [title, fault, problems] of named) {
     it(`\`cephwire doctor\` diagnoses a monitor ${title}`, async () => {
-      expect((await diagnosed('v2', fault, faults.length)).problems).to.deep.equal(problems)
+      const found = await diagnosed('v2', fault, faults.length)
+      expect(found.problems).to.deep.equal(problems)
+      expect(JSON.stringify(found.checks)).not.to.match(/\.\d+ ms/)
     })
   }
 
