@@ -28,7 +28,10 @@ export interface AuthRefusal extends Optional<AuthBadMethod> {
 
 /** Returns the possible causes of an EACCES. Monitors deliberately send the same reply for all of them. */
 function causes({ service, keyType, keyProven }: AuthRefusal): string {
-  if (service !== undefined) return 'the ticket is invalid or grants no caps for this service'
+  if (service !== undefined) {
+    const ofDaemon = "the daemon's rotating keys are out of date (check its clock and its connection to the monitors)"
+    return `the ticket is invalid or grants no caps for this service, or ${ofDaemon}`
+  }
   if (keyProven === true) return 'the key is correct, but the entity has no caps for mon'
   const ofType = keyType === undefined ? '' : `, or keys of type ${keyType} are not allowed any more`
   return `wrong key, unknown entity, no caps for mon${ofType}`

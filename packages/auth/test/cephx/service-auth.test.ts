@@ -52,6 +52,12 @@ describe('cephxService()', () => {
     expect(toHex(secrets.connectionSecret!)).to.equal(toHex(vector.bytes('connection_secret')))
   })
 
+  it('the refusal of a ticket names the caps, and the rotating keys and the clock of the daemon, as causes', () => {
+    const manager = cephxService({ tickets: recordedTickets(), service: ServiceId.Mgr, clock: stoppedClock() })
+    const { message } = manager.refused!({ method: 2, result: -13, allowedMethods: [2], allowedModes: [SECURE] })
+    expect(message).to.match(/no caps for this service, or the daemon's rotating keys are out of date .*clock/)
+  })
+
   it("cephxService() rejects every truncation of the manager's challenge and reply", () => {
     const tickets = recordedTickets()
     for (const name of ['challenge', 'done'] as const) {
