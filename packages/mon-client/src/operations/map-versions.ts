@@ -106,6 +106,7 @@ export async function waitForMap(
   }
   await calls.withTimeout(operation, options, wait, () => {
     const caps = subscriptions.have(map) === undefined ? capsCheck.unprovenCaps(map) : []
-    return { hints: { caps, otherwise: 'there is no such epoch yet' } }
+    const hidden = map.startsWith('mdsmap') ? ', or the caps of the key hide that file system (fsname=)' : ''
+    return { hints: { caps, otherwise: `there is no such epoch yet${hidden}` } }
   })
 }

@@ -154,6 +154,23 @@ for (const release of releasesUnderTest()) {
         await client.command({ prefix: 'fs set', fs_name, var: 'max_file_size', val: '2199023255552' })
       }
       await until('the changed mdsmap has arrived', () => Promise.resolve(names.length >= 2))
+
+      // Caps that name the second file system hide the default one.
+      const caps = ['mon', 'allow r fsname=beta']
+      const created = await client.command({
+        prefix: 'auth get-or-create-key',
+        entity: 'client.beta',
+        caps,
+        format: 'json'
+      })
+      const restricted = await open({ name: 'client.beta', key: created.json<{ key: string }>().key })
+      const hidden = restricted.watch.mdsmap().next()
+      await restricted.waitForMap(`mdsmap.${fscids[1]!}`, 1)
+      const error = await rejection(restricted.waitForMap('mdsmap', 1, { timeout: 300 }), MonTimeoutError)
+      expect(error.hint).to.include('hide that file system')
+      await restricted.destroy()
+      expect(await hidden).to.include({ done: true })
+
       await client.close()
       await watching
       expect(names).to.deep.equal(['beta', 'beta'])

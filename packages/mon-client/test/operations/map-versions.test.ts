@@ -124,6 +124,15 @@ describe('waitForMap()', () => {
     }
   })
 
+  it('a waitForMap() timeout of an mdsmap says that the caps may hide the file system', async () => {
+    fake.answerPings()
+    const maps = ['mdsmap', 'mdsmap.3', 'fsmap'] as const
+    const errors = maps.map(map => rejection(fake.client.waitForMap(map, 1, { timeout: 3000 }), MonTimeoutError))
+    await fake.clock.advance(3000)
+    const saysHidden = (await Promise.all(errors)).map(({ message }) => message.includes('hide that file system'))
+    expect(saysHidden).to.deep.equal([true, true, false])
+  })
+
   it('waitForMap() rejects when its signal aborts or the client is destroyed', async () => {
     const reason = new Error('enough')
     const abort = new AbortController()
