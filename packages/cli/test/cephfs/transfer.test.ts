@@ -409,6 +409,28 @@ describe('copying between two file systems', () => {
         })
       }
 
+      for (const [what, cp, exitCode] of [
+        ['keeps its ACL through cp', 'exec cp "$@"', 0],
+        ['keeps its old content if cp is killed', 'kill -KILL $$', 1]
+      ] as const) {
+        itWith(`a file whose directory ls cannot list ${what}`, ['setfacl'], async () => {
+          execFileSync('setfacl', ['-m', 'u::rw,u:1234:r,g::-,o::-', `${to}/a`])
+          const old = fs.readFileSync(`${to}/a`, 'utf8')
+          writeTree(from, { a: 'changed' })
+          installLs('exit 2')
+          fs.writeFileSync(`${base}/bin/cp`, `#!/bin/sh\nPATH='${path}'\n${cp}`, { mode: 0o755 })
+          const result = await get([`${from}/a`, to], { destination: localFileSystem() })
+          process.env['PATH'] = path
+          expect([result.exitCode, fs.readFileSync(`${to}/a`, 'utf8')]).to.deep.equal([
+            exitCode,
+            exitCode ? old : 'changed'
+          ])
+          expect(execFileSync('getfacl', ['-cn', 'a'], { cwd: to, encoding: 'utf8' })).to.include(
+            'user:1234:r--\ngroup::---'
+          )
+        })
+      }
+
       it('at most four ls run at a time', async () => {
         const names = Array.from({ length: 12 }, (_, i) => `d${i}`)
         writeTree(to, Object.fromEntries(names.map(name => [name, {}])))

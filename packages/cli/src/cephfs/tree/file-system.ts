@@ -79,7 +79,7 @@ export interface FileSystem {
   /** Sets the owner, without following a symbolic link. */
   chown(path: string, uid: number, gid: number): Promise<void>
   chmod(path: string, mode: number): Promise<void>
-  /** Returns whether an entry is known to have an ACL or another extended attribute. */
+  /** Returns whether an entry is known to have an ACL or another extended attribute, or the search for one has failed. */
   hasXattrs(path: string): Promise<boolean>
   /** Returns a path in a tree for which `hasXattrs()` holds, where that is cheaper than a call for each entry. */
   findXattrs?(top: string, signal: AbortSignal): Promise<string | undefined>

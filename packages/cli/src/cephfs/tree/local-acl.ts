@@ -20,12 +20,14 @@ const LINE_WITH_ACL = /^ *(\d+) \S{10}\+[ \d,]+\w{3} +\d+ +[\d:]+ (.*)/
 const HEADING = /^\/dev\/fd\/3\/(.*):$/
 /** Highest exit code with which `ls` and `cp` report a failure. A higher one is that of the dynamic loader. */
 const MAX_OWN_EXIT_CODE = 2
+/** Exit code of GNU's `ls` if it cannot list the directory or runs out of memory. BusyBox's refuses our options with 1. */
+const LS_TROUBLE = 2
 
 /** Limits the child processes, since a container may allow few tasks. */
 const children = new Semaphore(4)
 
 /**
- * Runs a program that has the files as /dev/fd/3 and up. Returns false if it is missing, is aborted or reports a failure.
+ * Runs a program that has the files as /dev/fd/3 and up. Returns its exit code, or undefined if it is missing or aborted.
  * @throws ToolError if the program cannot be started, or is killed
  */
 async function run(
@@ -33,7 +35,7 @@ async function run(
   paths: readonly PathLike[],
   onLine?: (line: string) => void,
   signal?: AbortSignal
-): Promise<boolean> {
+): Promise<number | undefined> {
   const [program = '', ...args] = command.split(' ')
   const files: FileHandle[] = []
   await children.acquire()
@@ -48,12 +50,12 @@ async function run(
     if (onLine !== undefined && child.stdout) createInterface({ input: child.stdout }).on('line', onLine)
     return await once(child, 'close').then(
       ([code, killedBy]) => {
-        if (killedBy === null && code <= MAX_OWN_EXIT_CODE) return code === 0
+        if (killedBy === null && code <= MAX_OWN_EXIT_CODE) return code as number
         throw notRunError(program, `it ended with ${killedBy ?? `exit code ${code}`}`)
       },
       (cause: unknown) => {
         const { code, message } = cause as NodeJS.ErrnoException
-        if (code === 'ENOENT' || signal?.aborted === true) return false
+        if (code === 'ENOENT' || signal?.aborted === true) return undefined
         throw notRunError(program, message, cause)
       }
     )
@@ -66,14 +68,14 @@ async function run(
 const notRunError = (program: string, what: string, cause?: unknown): ToolError =>
   new ToolError(`cannot run ${program} for local ACLs (${what}): check the limits on processes and memory`, { cause })
 
-/** Returns the inode numbers of those entries of a directory that have an ACL, including `.`. */
-export async function findAcls(directory: PathLike): Promise<Set<bigint>> {
+/** Returns the inode numbers of those entries of a directory that have an ACL, including `.`; undefined if `ls` cannot tell. */
+export async function findAcls(directory: PathLike): Promise<Set<bigint> | undefined> {
   const found = new Set<bigint>()
-  await run('ls -f -ilnq /dev/fd/3/', [directory], line => {
+  const exitCode = await run('ls -f -ilnq /dev/fd/3/', [directory], line => {
     const ino = LINE_WITH_ACL.exec(line)?.[1]
     if (ino !== undefined) found.add(BigInt(ino))
   })
-  return found
+  return exitCode === LS_TROUBLE ? undefined : found
 }
 
 /** Returns the relative path of an entry of a tree that has an ACL, with `?` for unprintable bytes. */
@@ -93,5 +95,5 @@ export async function findAclInTree(top: PathLike, signal: AbortSignal): Promise
 }
 
 /** Gives a file the ACL of another, or none, and its mode. Returns false if that fails. */
-export const copyAcl = (from: PathLike, to: PathLike): Promise<boolean> =>
-  run('cp --attributes-only --preserve=mode /dev/fd/3 /dev/fd/4', [from, to])
+export const copyAcl = async (from: PathLike, to: PathLike): Promise<boolean> =>
+  (await run('cp --attributes-only --preserve=mode /dev/fd/3 /dev/fd/4', [from, to])) === 0

@@ -33,7 +33,7 @@ const raw = (path: string): PathLike => (process.platform === 'win32' ? path : t
  */
 export function localFileSystem(platform: NodeJS.Platform = process.platform): FileSystem {
   const foldsByDevice = new Map<number, Promise<boolean>>()
-  const aclsByDirectory = new Map<string, Promise<Set<bigint>>>()
+  const aclsByDirectory = new Map<string, Promise<Set<bigint> | undefined>>()
   return {
     hasPermissions: platform !== 'win32',
     mayFoldNames: true,
@@ -89,6 +89,7 @@ export function localFileSystem(platform: NodeJS.Platform = process.platform): F
       // After a failure, the next file tries again.
       finding.catch(() => aclsByDirectory.delete(directory))
       const acls = await finding
+      if (acls === undefined) return true
       return acls.size > 0 && acls.has((await fs.lstat(raw(path), { bigint: true })).ino)
     },
     async findXattrs(top, signal) {
