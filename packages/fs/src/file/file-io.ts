@@ -290,6 +290,9 @@ export class FileIo implements Target {
     // A file that is written in large chunks is likely to grow further.
     file.reserve(data.length < CHUNK_BYTES ? end : end + CHUNKS_IN_FLIGHT * CHUNK_BYTES)
     const needs = { sync: this.#syncs }
+    // An append writes to one object at a time, so that no gap lies below the size. For a striped file that would be in vain,
+    // since the MDS recovers a wrong size.
+    const isOrderedAppend = this.appends && !state.isStriped
     const writeChunk = async ({ offset, length }: Extent): Promise<void> => {
       const chunk = data.subarray(offset - position, offset - position + length)
       for (;;) {
@@ -297,7 +300,7 @@ export class FileIo implements Target {
         // A fault would make this client close the session, and the MDS recovers no size at a close.
         needs.sync ||= !ref.session!.isResumable
         try {
-          await writeObjects(this.#client, call, this.inode, ref, offset, chunk)
+          await writeObjects(this.#client, call, this.inode, ref, offset, chunk, isOrderedAppend)
           return this.#noteExtension(call, ref, offset + length)
         } catch (error) {
           // The wait for space holds no cap reference, so that other clients can use or remove the file.
@@ -307,10 +310,8 @@ export class FileIo implements Target {
         }
       }
     }
-    // An append has one op in flight, so that no gap lies below the size. For a striped file that would be in vain,
-    // since the MDS recovers a wrong size.
-    if (this.appends && !state.isStriped) {
-      for (const chunk of split(position, end, state.data.layout.stripeUnit)) await writeChunk(chunk)
+    if (isOrderedAppend) {
+      for (const chunk of split(position, end, state.data.layout.objectSize)) await writeChunk(chunk)
     } else await forEachChunk(position, end, writeChunk)
     if (needs.sync || (state.isStriped && end >= state.size)) await this.sync(call)
     return end

@@ -98,6 +98,8 @@ export async function mapObjects(
 /**
  * Writes a range of a file, and releases the cap reference when the OSDs have replied. After a timeout or an abort,
  * the ops that were sent continue and keep the reference: another client must not get the file while they can still land.
+ *
+ * @param isOrderedAppend whether the size may grow only by data that is known to be stored, so that an upload can be resumed from it
  */
 export async function writeObjects(
   client: Client,
@@ -105,7 +107,8 @@ export async function writeObjects(
   file: FileId,
   ref: CapRef,
   position: number,
-  data: Uint8Array
+  data: Uint8Array,
+  isOrderedAppend: boolean
 ): Promise<void> {
   let pool: Pool
   try {
@@ -151,7 +154,8 @@ export async function writeObjects(
       client.controllers.release(controller)
     } catch (error) {
       // The size must cover a write that may have executed, or its bytes would reappear when the file is extended.
-      if (error instanceof RadosError ? error.mayHaveExecuted : !unsent.has(controller)) markWritten()
+      const mayHaveExecuted = error instanceof RadosError ? error.mayHaveExecuted : !unsent.has(controller)
+      if (mayHaveExecuted && !isOrderedAppend) markWritten()
       throw error
     } finally {
       pending.delete(controller)

@@ -1,5 +1,7 @@
 import { pipeline } from 'node:stream/promises'
 import { MdsOp } from '@cephwire/messages/internal/mds'
+import { RadosOutcomeUnknownError } from '@cephwire/rados'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { dataOf } from '../../src/file/file-io.js'
 import { file, MiB, track, useScenes } from '../support/scripted.js'
@@ -89,6 +91,22 @@ describe('the order of appends', () => {
     const plain = await start()
     track((await plain.fs.open('/file', 'r+')).write('abc', 4 * MiB - 1))
     expect([await roundsOf(striped), await roundsOf(plain)]).to.deep.equal([[[1, 2]], [[1, 2]]])
+  })
+
+  it('the stripe units of one object are appended together', async () => {
+    const scene = await start({ stripeUnit: 64 * KiB })
+    track(scene.fs.appendFile('/file', 'abc'))
+    expect(await roundsOf(scene)).to.deep.equal([[1, 2]])
+  })
+
+  it('the size covers a write at a position whose outcome is unknown, but not such an append', async () => {
+    const scene = await start()
+    scene.osds.refusal = new RadosOutcomeUnknownError({ pool: 'data', oid: 'a' }, 'The global_id has changed')
+    const [appender, writer] = [await scene.fs.open('/file', 'a'), await scene.fs.open('/file', 'r+')]
+    await rejection(appender.write('a'))
+    expect((await appender.stat()).size).to.equal(4 * MiB - 1)
+    await rejection(writer.write('a', 4 * MiB - 1))
+    expect((await writer.stat()).size).to.equal(4 * MiB)
   })
 
   it('an aborted append stores nothing after the chunk that is in flight', async () => {
