@@ -4,7 +4,7 @@ import { FIRST_HOBJECT, NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { isErrno } from '@cephwire/rados'
 import { withTransferProgress } from '../terminal/transfer.js'
 import { withErrorPrefix } from '../tool/error.js'
-import { printData } from '../tool/output.js'
+import { isStdout, printData } from '../tool/output.js'
 import { dataCodec, entriesCodec, objectBeginCodec, omapHdrCodec, section, SectionType, superHeader } from './dump.js'
 import type { ListedObject, Pool } from '@cephwire/rados'
 import type { PoolContext } from './context.js'
@@ -25,7 +25,7 @@ const NO_SHARD = -1
 export async function exportPool(context: PoolContext): Promise<void> {
   const { pool, io } = context
   const [path = '-'] = context.args
-  const file = path === '-' ? undefined : await withErrorPrefix(`Error opening '${path}'`, open(path, 'w'))
+  const file = isStdout(path) ? undefined : await withErrorPrefix(`Error opening '${path}'`, open(path, 'w'))
   let bytes = 0
   const written = (async () => {
     for await (const parts of dump(context)) {

@@ -6,7 +6,7 @@ import { mapConcurrent } from '@cephwire/internal'
 import { blocksOf } from '../blocks.js'
 import { withTransferProgress } from '../terminal/transfer.js'
 import { withErrorPrefix } from '../tool/error.js'
-import { printData } from '../tool/output.js'
+import { isStdout, printData } from '../tool/output.js'
 import { parseSize } from '../tool/values.js'
 import type { Readable } from 'node:stream'
 import type { PoolContext } from './context.js'
@@ -63,7 +63,7 @@ async function receive(context: PoolContext, source: Readable): Promise<void> {
   const total = async (): Promise<number> =>
     (await context.objects.stat(oid, context.op)).size - parseSize('offset', context.flags.offset, 0)
   const transfer = { label: `getting ${oid}`, bytes: () => bytes, total }
-  if (path !== '-') {
+  if (!isStdout(path)) {
     await withErrorPrefix(what, once(source, 'readable', { signal: io.signal }))
     const file = pipeline(source, counted, createWriteStream(path), { signal: io.signal })
     return withTransferProgress(transfer, io, withErrorPrefix(what, file))

@@ -3,6 +3,9 @@ import { writeData, writeUnlessClosed } from '../io.js'
 import { forTerminal } from '../escape.js'
 import type { Io, Output } from '../io.js'
 
+/** Returns whether an output path means stdout. If /dev/stdout were opened as a file, no signal could end a stalled write to it. */
+export const isStdout = (path: string): boolean => path === '-' || path === '/dev/stdout'
+
 /** Prints cluster output on stdout, ignoring EPIPE. Control characters are escaped only if stdout is a terminal. */
 export async function print(io: Io, output: string | Uint8Array): Promise<void> {
   await printUnlessClosed(io, output)

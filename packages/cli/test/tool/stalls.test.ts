@@ -92,7 +92,9 @@ describe('Commands in a stalled cluster', () => {
 
   for (const line of [
     'rados -p POOL get a -',
+    'rados -p POOL get a /dev/stdout',
     'rados -p POOL export -',
+    'rados -p POOL export /dev/stdout',
     'rados -p POOL ls',
     'rbd export POOL/disk -',
     'rbd export-diff POOL/disk -',
