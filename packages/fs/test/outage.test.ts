@@ -7,7 +7,7 @@ import { systemClock } from '@cephwire/internal'
 import { MdsState } from '@cephwire/maps'
 import { SessionOp } from '@cephwire/messages/internal/mds'
 import { createMemoryNetwork } from '@cephwire/messenger/testing'
-import { connect } from '@cephwire/rados'
+import { connect, RadosClosedError } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { rejection } from '@cephwire/testing/async'
@@ -83,6 +83,19 @@ describe('a client that is cut off or paused', () => {
     network.heal()
     await time.run(calls)
     expect(image.snapshots.map(({ name }) => name)).to.deep.equal(['new'])
+  })
+
+  it('destroy() ends a wait for the monitors on a MonClient that stays open', async () => {
+    await time.run(start())
+    const guest = await time.run(connect({ mon: rados.mon, onStall: () => true }))
+    await time.run(image.close())
+    const opened = await time.run(new Rbd(guest).open('vms/disk', { writable: true }))
+    await time.run(opened.write('new'))
+    cutOffMonitors()
+    const failing = rejection(opened.createSnapshot('new'), RadosClosedError)
+    await time.advance(100_000)
+    expect(await time.measure(Promise.all([guest.destroy(), failing]))).to.be.below(3000)
+    expect(await failing).to.include({ mayHaveExecuted: true })
   })
 
   for (const [limit, options, seconds, code] of [

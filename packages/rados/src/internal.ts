@@ -5,6 +5,7 @@ import type { Truncation } from './layout.js'
 import type { Pool } from './pool.js'
 import type { OpOptions, PoolView } from './pool-options.js'
 import type { Rados } from './rados.js'
+import type { MonRequestOptions } from './rados-client.js'
 
 // The published types of Rados and PoolView omit the following members, and their sources document them.
 
@@ -26,7 +27,7 @@ export const sinceStall = (rados: Rados): number => rados.sinceStall
 export const waitForMonitors = <T>(
   rados: Rados,
   pool: Pool,
-  options: OpOptions,
+  options: MonRequestOptions,
   request: (options: OpOptions) => Promise<T>
 ): Promise<T> => rados.waitForMonitors(pool.name, options, request)
 

@@ -1,6 +1,6 @@
 import { systemClock, withDeadline } from '@cephwire/internal'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
-import { RadosClosedError, RadosError, RadosTimeoutError, withMayHaveExecuted } from './errors.js'
+import { closedError, RadosClosedError, RadosError, RadosTimeoutError, withMayHaveExecuted } from './errors.js'
 import { nearestTo, roundRobin } from './objecter/replica-read.js'
 import { LATE_REPLY_MS } from './objecter/stalls.js'
 import { settingsOf } from './settings.js'
@@ -24,7 +24,16 @@ const NO_MAP: TimeoutCause = {
 
 const NO_REPLY: TimeoutCause = { reason: 'unreachable', pg: '', osds: [], hint: 'the monitors have not replied' }
 
+/** Interval at which a monitor request checks whether its reply is late. */
+const STALL_CHECK_MS = 1000
+
 const NO_STEPS: Outcome = { version: 0n, outputs: [], bytesReceived: 0 }
+
+/** Options of a request to the monitors. */
+export interface MonRequestOptions extends OpOptions {
+  /** Whether the request changes the cluster. Default: false. */
+  readonly writes?: boolean
+}
 
 interface Limits {
   /** Start time of the timeout, on the system clock. */
@@ -244,13 +253,18 @@ export class RadosClient {
    *
    * @param pool pool name for error messages
    */
-  async waitForEpoch(epoch: number, pool: string, options: OpOptions = {}): Promise<OsdMap> {
+  async waitForEpoch(
+    epoch: number,
+    pool: string,
+    { signal, timeout = this.#monTimeout }: OpOptions = {}
+  ): Promise<OsdMap> {
     const ref = { pool, oid: '' }
     this.#throwIfClosing(ref)
-    options.signal?.throwIfAborted()
+    signal?.throwIfAborted()
     const { newest } = this.objecter.osdmap
     if (newest !== undefined && newest.epoch >= epoch) return newest
-    return this.#runOnMonitors(ref, options, limits => this.#mapOf(epoch, pool, limits))
+    // The epoch may never come, so the timeout also holds with `onStall`.
+    return this.#runOnMonitors(ref, { signal, timeout }, limits => this.#mapOf(epoch, pool, limits))
   }
 
   /**
@@ -270,7 +284,7 @@ export class RadosClient {
   /** Runs monitor requests as a single in-flight call. `destroy()` aborts them even if the MonClient stays open. */
   #runOnMonitors<T>(
     ref: ObjectRef,
-    { signal, timeout, writes = false }: OpOptions & { readonly writes?: boolean },
+    { signal, timeout, writes = false }: MonRequestOptions,
     request: (limits: Limits) => Promise<T>
   ): Promise<T> {
     const since = systemClock.now()
@@ -302,23 +316,27 @@ export class RadosClient {
    * Runs a monitor request that a transfer needs, such as that for the latest osdmap, and lets `onStall` wait for a late reply as it
    * does for that of an OSD. The monitor client cannot suspend a timeout, so the request then gets none, and is aborted here.
    *
-   * @throws RadosTimeoutError if `onStall` declines; the error of `request`
+   * @throws RadosTimeoutError if `onStall` declines; RadosClosedError; the error of `request`
    */
   waitForMonitors<T>(
     ref: ObjectRef,
-    { signal, timeout, writes = false }: OpOptions & { readonly writes?: boolean },
+    { signal, timeout, writes = false }: MonRequestOptions,
     request: (options: OpOptions) => Promise<T>
   ): Promise<T> {
     const onStall = this.stallListenerFor(timeout)
     const isConfigured = this.mon.config.sources['commandTimeout'] !== 'default'
     if (onStall === undefined || isConfigured || !this.objecter.hasReachedOsd) return request({ signal, timeout })
     const limit = timeout ?? this.#monTimeout
+    let age = 0
     let waited = 0
     const onTimeout = (): Error | undefined => {
-      waited = this.objecter.stalls.report(onStall, NO_REPLY, systemClock.now()) ? 0 : waited + LATE_REPLY_MS
+      if (this.lifecycle.isDestroyed) return closedError(ref, writes)
+      age += STALL_CHECK_MS
+      waited += STALL_CHECK_MS
+      if (age >= LATE_REPLY_MS && this.objecter.stalls.report(onStall, NO_REPLY, systemClock.now())) waited = 0
       return limit > 0 && waited >= limit ? new RadosTimeoutError(ref, limit, NO_REPLY, writes) : undefined
     }
-    return withDeadline({ clock: systemClock, timeout: LATE_REPLY_MS, onTimeout, signals: [signal] }, signal =>
+    return withDeadline({ clock: systemClock, timeout: STALL_CHECK_MS, onTimeout, signals: [signal] }, signal =>
       request({ signal, timeout: 0 })
     )
   }

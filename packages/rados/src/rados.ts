@@ -19,6 +19,7 @@ import type { ReadPolicy } from './objecter/replica-read.js'
 import type { ThrottleLimits } from './objecter/throttle.js'
 import type { PoolRef } from './pool.js'
 import type { OpOptions } from './pool-options.js'
+import type { MonRequestOptions } from './rados-client.js'
 
 /** Options of `connect()`, which extend the options of mon-client. */
 export interface RadosOptions extends MonClientOptions, Optional<ThrottleLimits> {
@@ -33,7 +34,7 @@ export interface RadosOptions extends MonClientOptions, Optional<ThrottleLimits>
    * Makes ops wait out a stall, as a mount does: a full or paused pool, an inactive PG and, once the client has reached an OSD,
    * any reply that is 20 s late, as on a slow link or in an outage. Called repeatedly while the stall lasts,
    * and must not throw. As long as it returns true, the default timeout does not run. A `timeout` or a rados_osd_op_timeout that
-   * is set still applies.
+   * is set still applies. If it declines to wait for the monitors, the call fails with a RadosTimeoutError.
    */
   readonly onStall?: ((cause: TimeoutCause) => boolean) | undefined
   /** Replica read policy. Default: rados_replica_read_policy, or else `primary`. */
@@ -219,7 +220,11 @@ export class Rados implements AsyncDisposable {
    * @param pool pool name for error messages
    * @internal
    */
-  waitForMonitors<T>(pool: string, options: OpOptions, request: (options: OpOptions) => Promise<T>): Promise<T> {
+  waitForMonitors<T>(
+    pool: string,
+    options: MonRequestOptions,
+    request: (options: OpOptions) => Promise<T>
+  ): Promise<T> {
     return this.#client.waitForMonitors({ pool, oid: '' }, options, request)
   }
 

@@ -88,6 +88,25 @@ describe('A client on a narrow link', () => {
     expect(await time.measure(rejection(pool.read('small'), RadosTimeoutError))).to.be.within(30_000, 30_200)
   })
 
+  it('a slow write still outlasts its timeout after onStall has declined to wait for another pool that was full', async () => {
+    const pool = await time.run(start({ onStall: ({ reason }) => reason === 'slow' }, 20_000))
+    const { osdmap } = cluster.state
+    const { id } = osdmap.addPool('other', { size: 1, pgNum: 1, flags: new Set(['hashpspool', 'full']) })
+    const other = await time.run(rados.openPool('other'))
+    const writing = pool.writeFull('large', Buffer.alloc(MiB))
+    await time.advance(12_000)
+    const blocked = other.writeFull('a', 'x', { timeout: 0 })
+    await time.advance(2000)
+    osdmap.updatePool(id, { flags: new Set(['hashpspool']) })
+    expect(await time.measure(Promise.all([writing, blocked]))).to.be.above(30_000)
+  })
+
+  it('with onStall, the wait for an epoch that does not exist still times out', async () => {
+    await time.run(start({ onStall }))
+    await time.run(rejection(rados.waitForEpoch(1000), RadosTimeoutError))
+    expect(stalls).to.deep.equal([])
+  })
+
   it('with the onStall of docs/bastion.md, reads, writes and throttled ops outlast an outage of five minutes', async () => {
     const guide = readFileSync(new URL('../../../docs/bastion.md', import.meta.url), 'utf8')
     const options = runInNewContext(/connect(\({ onStall: .*\))$/m.exec(guide)![1]!) as RadosOptions

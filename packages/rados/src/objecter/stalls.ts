@@ -25,7 +25,7 @@ export class Stalls {
   waitedAt = -Infinity
   /** Time since which some op has had a stated cause. */
   #startedAt = Infinity
-  /** Time at which a stated cause was last reported. The ops that it has blocked are not late as soon as it ends. */
+  /** Time at which a stated cause was last waited for. The ops that it has blocked are not late as soon as it ends. */
   #statedAt = -Infinity
 
   /** Looks for a stall among the ops in flight. Called before each deadline check. */
@@ -33,9 +33,11 @@ export class Stalls {
     const ops = [...inFlight].filter(({ request }) => request.onStall !== undefined)
     const stalled = ops.find(hasStatedCause)
     this.#startedAt = stalled === undefined ? Infinity : Math.min(this.#startedAt, now)
-    if (now - this.#startedAt >= MIN_STALL_MS) {
-      this.#statedAt = now
+    if (
+      now - this.#startedAt >= MIN_STALL_MS &&
       this.report(stalled!.request.onStall!, timeoutCauseOf(stalled!), now)
+    ) {
+      this.#statedAt = now
     } else if (hasReachedOsd && now - this.#statedAt >= LATE_REPLY_MS) {
       // A pause of the process does not count, since the reply may be waiting unread.
       const late = ops.filter(({ since, extension }) => now - since - extension >= LATE_REPLY_MS)

@@ -33,7 +33,7 @@ export async function askMonitors<T>(pool: string, request: Promise<T>): Promise
 
 /** Gets a new ID for a self-managed snapshot from the monitors. */
 export async function allocateSnapId(rados: Rados, pool: Pool, options: OpOptions): Promise<bigint> {
-  const { id } = await waitForMonitors(rados, pool, options, options =>
+  const { id } = await waitForMonitors(rados, pool, { ...options, writes: true }, options =>
     rados.mon.pools.createSelfManagedSnapshot(pool.id, options)
   )
   return id
@@ -41,7 +41,7 @@ export async function allocateSnapId(rados: Rados, pool: Pool, options: OpOption
 
 /** Returns the ID of a self-managed snapshot to the monitors. The OSDs then remove the data of that snapshot. */
 export async function releaseSnapId(rados: Rados, pool: Pool, id: bigint, options: OpOptions): Promise<void> {
-  await waitForMonitors(rados, pool, options, options =>
+  await waitForMonitors(rados, pool, { ...options, writes: true }, options =>
     rados.mon.pools.removeSelfManagedSnapshot(pool.id, id, options)
   )
 }
