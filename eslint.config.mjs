@@ -284,7 +284,7 @@ export default defineConfig(
   },
   {
     // These tables of faults cover objects, images and files.
-    files: ['packages/fs/test/{fault-cost,reused-buffers,stuck}.test.ts'],
+    files: ['packages/fs/test/{fault-cost,outage,reused-buffers,stuck}.test.ts'],
     rules: { '@nx/enforce-module-boundaries': boundaries([...testLayers, 'rbd']) }
   },
   {
