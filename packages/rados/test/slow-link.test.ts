@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { runInNewContext } from 'node:vm'
 import { systemClock } from '@cephwire/internal'
 import { createMemoryNetwork } from '@cephwire/messenger/testing'
-import { connect, RadosTimeoutError, Striper } from '@cephwire/rados'
+import { connect, LockLostError, RadosTimeoutError, Striper } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
 import { rejection } from '@cephwire/testing/async'
 import { narrow } from '@cephwire/testing/narrow-link'
@@ -204,6 +204,20 @@ describe('A client on a narrow link', () => {
     stop.abort()
     await Promise.all(pending)
     expect(reason).to.equal('unreachable')
+  })
+
+  it('a write to a striped object outlasts an outage of three minutes, and loses its lock in one of six', async () => {
+    const striper = new Striper(await time.run(start({ onStall })))
+    const writeThrough = async (millis: number): Promise<unknown> => {
+      const outcome = striper.writeFull('large', Buffer.alloc(MiB, 1)).catch((error: unknown) => error)
+      await time.advance(1000)
+      network.fault('partition')
+      await time.advance(millis)
+      network.heal()
+      return time.run(outcome)
+    }
+    expect(await writeThrough(180_000)).to.equal(undefined)
+    expect(await writeThrough(360_000)).to.be.instanceOf(LockLostError)
   })
 
   it('a read of a striped object keeps its lock, although the renewals wait behind its data', async () => {

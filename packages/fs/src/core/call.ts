@@ -39,7 +39,7 @@ export interface StallPolicy {
 }
 
 /** Interval at which a wait looks for a stall. */
-const STALL_CHECK_MS = 3000
+export const STALL_CHECK_MS = 3000
 /** Timeout in milliseconds for the removal of an incomplete file after an error or an abort. */
 export const CLEANUP_TIMEOUT_MS = 2000
 
