@@ -108,9 +108,9 @@ export class Ranks {
     return undefined
   }
 
-  /** Requests a journal flush from every rank. */
+  /** Requests a journal flush from every rank that is connected. During an outage, the requests would pile up. */
   flushJournals(): void {
-    for (const rank of this.#sessions.keys()) this.sessionOf(rank)?.flushJournal()
+    for (const [rank, { fault }] of this.#sessions) if (fault === undefined) this.sessionOf(rank)?.flushJournal()
   }
 
   /** Returns why a rank cannot reply, or undefined if it is active and connected. */

@@ -1,6 +1,6 @@
 import { Errno } from '@cephwire/codec'
 import { MdsState, OsdMapFlag, PoolFlag } from '@cephwire/maps'
-import { MdsOp } from '@cephwire/messages/internal/mds'
+import { MdsOp, SessionOp } from '@cephwire/messages/internal/mds'
 import { RadosError } from '@cephwire/rados'
 import { expect } from 'chai'
 import { mapOf, track, useScenes } from '../support/scripted.js'
@@ -73,6 +73,18 @@ describe('a client with onStall', () => {
     await scene.settle(5 * MINUTE)
     await scene.failOver()
     expect(stat.state).to.equal('resolved')
+  })
+
+  it('no requests for a journal flush pile up while the MDS cannot be reached, and they resume afterwards', async () => {
+    const { scene } = await begin()
+    scene.mds.autoReply.requests = false
+    scene.mds.lastError = new Error('no route')
+    track(scene.fs.stat('/file'))
+    await scene.settle(10_000)
+    expect(scene.mds.sent(SessionOp.RequestFlushMdlog)).to.have.lengthOf(0)
+    scene.mds.lastError = undefined
+    await scene.settle(1000)
+    expect(scene.mds.sent(SessionOp.RequestFlushMdlog)).to.not.have.lengthOf(0)
   })
 
   it('a late reply of the MDS is waited for although the monitors do not send the osdmap', async () => {
