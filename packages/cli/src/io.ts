@@ -1,5 +1,4 @@
 import { Errno } from '@cephwire/codec'
-import { onAbort, setTimer, systemClock } from '@cephwire/internal'
 import { OutputError } from './errors.js'
 import { redactSecrets } from './redact.js'
 import { escapeText } from './escape.js'
@@ -105,25 +104,31 @@ function interruptible(output: Output, signal: AbortSignal, failure?: Error): Ou
   // Node writes to a terminal synchronously, and readline needs the stream itself.
   if (output.isTTY === true) return output
   let isGivenUp = false
+  /** For each write in flight, the function that starts its timer. */
+  const pending = new Set<() => void>()
+  // A derived signal leaves no listener on that of the caller.
+  const interrupt = AbortSignal.any([signal])
+  interrupt.addEventListener('abort', () => pending.forEach(startTimer => startTimer()))
   return {
+    columns: output.columns,
     cork: () => output.cork?.(),
     uncork: () => output.uncork?.(),
     write(bytes, written) {
       if (isGivenUp) return written(failure)
-      let cancel: () => void
-      const startTimer = (): void => {
-        cancel = setTimer(systemClock, INTERRUPTED_WRITE_MS, () => {
-          isGivenUp = true
-          written(failure)
-          written = () => undefined
-        })
+      let timer: NodeJS.Timeout | undefined
+      const end = (error?: Error | null): void => {
+        clearTimeout(timer)
+        if (pending.delete(startTimer)) written(error)
       }
-      if (signal.aborted) startTimer()
-      else cancel = onAbort(signal, startTimer)
-      return output.write(bytes, error => {
-        cancel()
-        written(error)
-      })
+      const startTimer = (): void => {
+        timer = setTimeout(() => {
+          isGivenUp = true
+          end(failure)
+        }, INTERRUPTED_WRITE_MS)
+      }
+      pending.add(startTimer)
+      if (interrupt.aborted) startTimer()
+      return output.write(bytes, end)
     }
   }
 }
