@@ -28,6 +28,11 @@ describe('the release check of the commands that default to JSON', () => {
     expect(problems(AUTH_LS, '$&    fsid: Fsid;\n', { commands: 'minor' })[0]).to.include('default format of fsid:')
   })
 
+  it('a command that is declared readonly is on the list too', () => {
+    const former = "$&    readonly 'osd x': X;\n"
+    expect(problems(AUTH_LS, former, { commands: 'minor' })[0]).to.include('default format of osd x:')
+  })
+
   it('another type for a command that already defaults to JSON needs no major release', () => {
     expect(problems(AUTH_LS, "    'auth ls': unknown;\n", { commands: 'minor' })).to.deep.equal([])
   })
