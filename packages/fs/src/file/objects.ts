@@ -154,6 +154,7 @@ export async function writeObjects(
       client.controllers.release(controller)
     } catch (error) {
       // The size must cover a write that may have executed, or its bytes would reappear when the file is extended.
+      // An append accepts that risk, since zeros below the size would corrupt a resumed upload.
       const mayHaveExecuted = error instanceof RadosError ? error.mayHaveExecuted : !unsent.has(controller)
       if (mayHaveExecuted && !isOrderedAppend) markWritten()
       throw error
