@@ -44,15 +44,32 @@ for (const release of releasesUnderTest()) {
       }
     }
 
-    function startSftp(command: string): Running {
+    function startSftp(command: string, flags = ''): Running {
       const node = `"${process.execPath}" --conditions=@cephwire/source --import @cephwire/tools/typescript`
-      const child = spawn('sftp', ['-q', '-b', '-', '-D', `${node} "${main}" -c ${cluster.conf} cephfs sftp-server`])
+      const server = `${node} "${main}" -c ${cluster.conf} cephfs sftp-server ${flags}`
+      const child = spawn('sftp', ['-q', '-b', '-', '-D', server])
       let stderr = ''
       child.stderr.on('data', text => (stderr += String(text)))
       child.stdout.resume()
       child.stdin.end(`${command}\n`)
       return { exitCode: once(child, 'close').then(([code]: unknown[]) => code), stderr: () => stderr }
     }
+
+    it('--rados-osd-op-timeout ends the wait of an export and of an SFTP download for an OSD that is stuck', async () => {
+      writeFileSync(local('file'), 'content')
+      expect(await start('mkdir /stuck').exitCode).to.equal(0)
+      expect(await start(`put ${local('file')} /stuck/file`).exitCode).to.equal(0)
+      const limit = '--rados-osd-op-timeout 1'
+      const setStuck = (isStuck: boolean): Promise<unknown> =>
+        cluster.admin('osd.0', 'config set', { var: 'ms_blackhole_client', val: [String(isStuck)] })
+      await setStuck(true)
+      const commands = [start(`export /stuck - ${limit}`), startSftp(`get /stuck/file ${local('copy')}`, limit)]
+      await Promise.all(commands.map(({ exitCode }) => exitCode)).finally(() => setStuck(false))
+      for (const { exitCode, stderr } of commands) {
+        expect(await exitCode, stderr()).to.be.above(0)
+        expect(stderr()).to.match(/timed out.*osd\.0/i)
+      }
+    })
 
     it('put -r, import and an SFTP upload each say once why they wait, and end with the right bytes', async () => {
       const files = Array.from({ length: sized(20, 600) }, (_, i) => [`f${i}`, `file ${i}`] as const)
