@@ -1,6 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '@cephwire/testing/async'
+import { IS_FULL_SIZE } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { connect } from '@cephwire/mon-client'
 import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
@@ -67,6 +68,31 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
       expect((lost as { cause: Error }).cause.message).to.equal('The ticket has expired')
       expect(regained).to.include({ state: 'have_session', globalId: client.globalId })
     })
+  })
+}
+
+// The keys take many seconds to run out, so only `test:full` waits for that.
+for (const release of IS_FULL_SIZE ? releasesUnderTest() : []) {
+  describeWithCeph(`outdated rotating keys (${release})`, { release, programs: ['ceph-mon', 'ceph-osd'] }, () => {
+    it('an OSD that cannot reach the monitors refuses a valid ticket with EACCES, and the error names its rotating keys', async () => {
+      const settings = { auth_service_ticket_ttl: '8', mon_tick_interval: '1' }
+      const cluster = await startCluster({ release, monitors: 1, osds: 1, settings })
+      try {
+        await cluster.admin('osd.0', 'config set', { var: 'ms_blackhole_mon', val: ['true'] })
+        let error: unknown
+        const isRefused = async (): Promise<boolean> => {
+          const client = await connect({ conf: cluster.conf })
+          await client.tell('osd.0', 'version').catch((caught: unknown) => (error = caught))
+          await client.close()
+          return error !== undefined
+        }
+        await until('the OSD refuses a new client', isRefused, { timeout: 90_000, interval: 1000 })
+        expect(error).to.include({ code: 'EACCES' })
+        expect(String(error)).to.include('rotating keys')
+      } finally {
+        await cluster.stop()
+      }
+    }).timeout(180_000)
   })
 }
 
