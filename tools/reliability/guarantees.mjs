@@ -84,6 +84,7 @@ export const guarantees = {
     of('mon-client', ['test/clean-shutdown.test.ts']),
     of('mon-client', ['test/leaks.test.ts'], 'A process whose clients')
   ],
+  'container-limits': [of('tools', ['reliability/container-limits.test.ts'])],
   'names-and-routes': [
     of('mon-client', ['test/config/mon-host.test.ts', 'test/config/resolve-monitors.test.ts']),
     of('mon-client', ['test/session/hunt.test.ts', 'test/session/targets.test.ts']),
