@@ -431,6 +431,18 @@ describe('copying between two file systems', () => {
         })
       }
 
+      it('a replaced file keeps its mode without a warning if /dev/fd is missing, as in a chroot without /proc', async () => {
+        fs.chmodSync(`${to}/a`, 0o644)
+        installLs('exit 2')
+        const { stat } = fs.promises
+        const withoutDevFd = (path: string): Promise<fs.Stats> => stat(path === '/dev/fd' ? `${base}/missing` : path)
+        Object.assign(fs.promises, { stat: withoutDevFd })
+        const getting = get([`${from}/a`, to], { destination: localFileSystem() })
+        const result = await getting.finally(() => Object.assign(fs.promises, { stat }))
+        expect(result).to.include({ exitCode: 0, stderr: '' })
+        expect(fs.statSync(`${to}/a`).mode & 0o777).to.equal(0o644)
+      })
+
       it('at most four ls run at a time', async () => {
         const names = Array.from({ length: 12 }, (_, i) => `d${i}`)
         writeTree(to, Object.fromEntries(names.map(name => [name, {}])))

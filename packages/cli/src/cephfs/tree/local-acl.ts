@@ -9,6 +9,7 @@ import { posix } from 'node:path'
 import { createInterface } from 'node:readline'
 import { Semaphore } from '@cephwire/internal/tasks'
 import { ToolError } from '../../tool/error.js'
+import { ifExists } from './file-system.js'
 import type { PathLike } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 
@@ -27,7 +28,8 @@ const LS_TROUBLE = 2
 const children = new Semaphore(4)
 
 /**
- * Runs a program that has the files as /dev/fd/3 and up. Returns its exit code, or undefined if it is missing or aborted.
+ * Runs a program that has the files as /dev/fd/3 and up. Returns its exit code, or undefined if it is aborted, or if it or
+ * /dev/fd is missing, as in a chroot without /proc.
  * @throws ToolError if the program cannot be started, or is killed
  */
 async function run(
@@ -36,6 +38,7 @@ async function run(
   onLine?: (line: string) => void,
   signal?: AbortSignal
 ): Promise<number | undefined> {
+  if ((await ifExists(fs.stat('/dev/fd'))) === undefined) return undefined
   const [program = '', ...args] = command.split(' ')
   const files: FileHandle[] = []
   await children.acquire()
