@@ -342,8 +342,8 @@ export class Rados implements AsyncDisposable {
 
   /**
    * Closes the client gracefully: rejects new calls, waits for in-flight calls, releases locks, unregisters watches,
-   * and closes the MonClient unless it was passed to `connect()`. Each in-flight call keeps its own timeout.
-   * Idempotent. Implements `rados_shutdown()`.
+   * and closes the MonClient unless it was passed to `connect()`. Each in-flight call keeps its own timeout, which
+   * `onStall` can suspend. Idempotent. Implements `rados_shutdown()`.
    *
    * @throws the signal's reason; RadosError if a lock could not be released. The client is closed in both cases
    */

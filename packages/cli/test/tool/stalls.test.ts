@@ -90,6 +90,28 @@ describe('Commands in a stalled cluster', () => {
     }
   })
 
+  it('rados bench fails about 30 s after ^C if an OSD is stuck, and rados cleanup removes its objects', async () => {
+    const cephwire = await fill('bench')
+    const interrupt = new AbortController()
+    const io = fakeIo({ signal: interrupt.signal })
+    const list = async (): Promise<string> => {
+      const io = fakeIo()
+      await cephwire('rados -p POOL ls', io)
+      return io.stdout.text()
+    }
+    const exitCode = cephwire('rados -p POOL bench 0 write -b 100 -t 1', io)
+    while (!(await list()).includes('benchmark_data'));
+    cluster.osd(0).faults = { silent: true }
+    while (!io.stderr.text().includes('waiting')) await systemClock.sleep(1000)
+    interrupt.abort()
+    const interruptedAt = systemClock.now()
+    expect(await exitCode).to.equal(4)
+    expect(systemClock.now() - interruptedAt).to.be.below(35_000)
+    cluster.osd(0).faults = {}
+    expect(await cephwire('rados -p POOL cleanup')).to.equal(0)
+    expect(await list()).not.to.include('benchmark')
+  })
+
   for (const line of [
     'rados -p POOL get a -',
     'rados -p POOL get a /dev/stdout',
