@@ -9,7 +9,6 @@ import { posix } from 'node:path'
 import { createInterface } from 'node:readline'
 import { Semaphore } from '@cephwire/internal/tasks'
 import { ToolError } from '../../tool/error.js'
-import { ifExists } from './file-system.js'
 import type { PathLike } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 
@@ -28,8 +27,8 @@ const LS_TROUBLE = 2
 const children = new Semaphore(4)
 
 /**
- * Runs a program that has the files as /dev/fd/3 and up. Returns its exit code, or undefined if it is aborted, or if it or
- * /dev/fd is missing, as in a chroot without /proc.
+ * Runs a program that has the files as /dev/fd/3 and up. Returns its exit code, or undefined if it is aborted, if it is
+ * missing, or if /dev/fd cannot be used, as in a chroot without /proc.
  * @throws ToolError if the program cannot be started, or is killed
  */
 async function run(
@@ -38,7 +37,7 @@ async function run(
   onLine?: (line: string) => void,
   signal?: AbortSignal
 ): Promise<number | undefined> {
-  if ((await ifExists(fs.stat('/dev/fd'))) === undefined) return undefined
+  if ((await fs.stat('/dev/fd').catch(() => undefined)) === undefined) return undefined
   const [program = '', ...args] = command.split(' ')
   const files: FileHandle[] = []
   await children.acquire()
