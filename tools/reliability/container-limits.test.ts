@@ -12,9 +12,11 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout } from 'node:timers/promises'
 import { bundleProgram, writeProgram } from '@cephwire/build/bundle'
-import { describeWithCeph, startCluster } from '@cephwire/testing/ceph'
+import { until } from '@cephwire/testing/async'
+import { describeWithCeph, freePorts, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { copyRepository, root } from './repository-copy.js'
+import type { ChildProcess } from 'node:child_process'
 import type { Cluster } from '@cephwire/testing/ceph'
 
 const MiB = 2 ** 20
@@ -31,6 +33,7 @@ describeWithCeph('Jobs with a tenth of a core', { release: 'pacific', programs, 
   this.timeout(900_000)
   let cluster: Cluster
   let copy: string
+  const children: ChildProcess[] = []
 
   before(async () => {
     copy = copyRepository()
@@ -39,6 +42,8 @@ describeWithCeph('Jobs with a tenth of a core', { release: 'pacific', programs, 
     await cluster.createFileSystem('a')
     await cluster.ask('osd pool create data 8')
   })
+
+  afterEach(() => children.splice(0).forEach(child => child.kill('SIGKILL')))
 
   after(async () => {
     rmSync(copy, { recursive: true, force: true })
@@ -50,6 +55,7 @@ describeWithCeph('Jobs with a tenth of a core', { release: 'pacific', programs, 
     const node = [`--max-old-space-size=${limit / 2}`, '--import', PRINT_STATUS]
     const args = [...node, 'packages/cephwire/bin/cephwire.cjs', '-c', cluster.conf, ...line.split(' ')]
     const child = spawn(process.execPath, args, { cwd: copy, stdio: ['ignore', 'ignore', 'pipe'], timeout: millis })
+    children.push(child)
     const ended = Promise.all([text(child.stderr), once(child, 'close')])
     while (child.kill('SIGSTOP')) {
       await setTimeout(90)
@@ -62,8 +68,14 @@ describeWithCeph('Jobs with a tenth of a core', { release: 'pacific', programs, 
   }
 
   it('the commands that monitor a cluster stay within their memory limit', async () => {
-    const lines = ['serve --listen 127.0.0.1:0', 'watch health']
-    await Promise.all(lines.map(line => expectToFit(limitOf('monitoring'), line, 60_000)))
+    const address = `127.0.0.1:${(await freePorts(1))[0]!}`
+    const scrape = async (): Promise<string> => (await fetch(`http://${address}/metrics`)).text()
+    const scrapeOften = async (): Promise<void> => {
+      await until('the server has metrics', async () => (await scrape().catch(() => '')).includes('ceph_osd_up'))
+      for (let i = 0; i < 20; i++) expect(await scrape()).to.include('ceph_osd_up')
+    }
+    const lines = [`serve --listen ${address}`, 'watch health']
+    await Promise.all([scrapeOften(), ...lines.map(line => expectToFit(limitOf('monitoring'), line, 60_000))])
   })
 
   it('uploads and downloads of large objects, images and files stay within the memory limit of bulk jobs', async () => {

@@ -7,6 +7,7 @@ export type { FileSystem, FileSystemInit } from './file-system.js'
 export { startLargeCluster } from './large.js'
 export { Monitor } from './monitor.js'
 export type { MonitorAddr, MonStatus } from './monitor.js'
+export { freePorts } from './ports.js'
 export type { Finished, RunOptions } from './process.js'
 export {
   cephInstalled,
