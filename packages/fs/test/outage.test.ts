@@ -85,6 +85,20 @@ describe('a client that is cut off or paused', () => {
     expect(image.snapshots.map(({ name }) => name)).to.deep.equal(['new'])
   })
 
+  it('with onStall, close() waits through an outage for a call that is in flight', async () => {
+    await time.run(start())
+    const guest = await time.run(connect({ mon: rados.mon, onStall: () => true }))
+    const pool = await time.run(guest.openPool('vms'))
+    await time.run(pool.writeFull('a', 'old'))
+    network.fault('partition')
+    const [writing, closing] = [pool.writeFull('a', 'new'), guest.close()]
+    const outcome = track(closing)
+    await time.advance(120_000)
+    expect(outcome.state).to.equal('pending')
+    network.heal()
+    await time.run(Promise.all([writing, closing]))
+  })
+
   it('destroy() ends a wait for the monitors on a MonClient that stays open', async () => {
     await time.run(start())
     const guest = await time.run(connect({ mon: rados.mon, onStall: () => true }))

@@ -90,27 +90,51 @@ describe('Commands in a stalled cluster', () => {
     }
   })
 
-  it('rados bench fails about 30 s after ^C if an OSD is stuck, and rados cleanup removes its objects', async () => {
-    const cephwire = await fill('bench')
-    const interrupt = new AbortController()
-    const io = fakeIo({ signal: interrupt.signal })
-    const list = async (): Promise<string> => {
+  it('rados and rbd that have reached no OSD keep the default timeout, and name its address', async () => {
+    const cephwire = await fill('unreached')
+    const { host, port } = cluster.osd(0).addr
+    cluster.osd(0).faults = { refuseConnections: true }
+    const commands = ['rados -p POOL get a -', 'rbd export POOL/disk -'].map(async line => {
       const io = fakeIo()
-      await cephwire('rados -p POOL ls', io)
-      return io.stdout.text()
+      return { exitCode: await cephwire(line, io), stderr: io.stderr.text() }
+    })
+    for (const { exitCode, stderr } of await Promise.all(commands).finally(() => (cluster.osd(0).faults = {}))) {
+      expect(exitCode).to.be.above(0)
+      expect(stderr).to.include(`${host}:${port}`).and.not.include('waiting:')
+      expect(stderr).to.match(/timed out: osd.0 cannot be reached/)
     }
-    const exitCode = cephwire('rados -p POOL bench 0 write -b 100 -t 1', io)
-    while (!(await list()).includes('benchmark_data'));
-    cluster.osd(0).faults = { silent: true }
-    while (!io.stderr.text().includes('waiting')) await systemClock.sleep(1000)
-    interrupt.abort()
-    const interruptedAt = systemClock.now()
-    expect(await exitCode).to.equal(4)
-    expect(systemClock.now() - interruptedAt).to.be.below(35_000)
-    cluster.osd(0).faults = {}
-    expect(await cephwire('rados -p POOL cleanup')).to.equal(0)
-    expect(await list()).not.to.include('benchmark')
   })
+
+  for (const [stuck, seconds] of [
+    ['an OSD', 30],
+    ['the reader of stdout', 1]
+  ] as const) {
+    it(`rados bench fails about ${seconds} s after ^C if ${stuck} is stuck, and leaves its objects to rados cleanup`, async () => {
+      const cephwire = await fill(`bench${seconds}`)
+      const hasObjects = async (): Promise<boolean> => {
+        const io = fakeIo()
+        await cephwire('rados -p POOL ls', io)
+        return io.stdout.text().includes('benchmark_data')
+      }
+      const interrupt = new AbortController()
+      const io = fakeIo({ signal: interrupt.signal })
+      const exitCode = cephwire('rados -p POOL bench 0 write -b 100 -t 1', io)
+      while (!(await hasObjects()));
+      if (stuck === 'an OSD') {
+        cluster.osd(0).faults = { silent: true }
+        while (!io.stderr.text().includes('waiting')) await systemClock.sleep(1000)
+      } else io.stdout.write = () => undefined
+      interrupt.abort()
+      const interruptedAt = systemClock.now()
+      expect(await exitCode.finally(() => (cluster.osd(0).faults = {}))).to.equal(4)
+      expect((systemClock.now() - interruptedAt) / 1000).to.be.closeTo(seconds, 5)
+      expect([await hasObjects(), await cephwire('rados -p POOL cleanup'), await hasObjects()]).to.deep.equal([
+        true,
+        0,
+        false
+      ])
+    })
+  }
 
   for (const line of [
     'rados -p POOL get a -',

@@ -52,6 +52,15 @@ describeWithTestbed(testbed => {
       expect(error.message).to.match(/no route.*127\.0\.0\.1:\d+/)
     })
 
+    it('after the mount, rados_osd_op_timeout ends the wait', async () => {
+      const { options, hints, setCut } = await prepare()
+      const fs = await testbed.connect({ ...options, config: { rados_osd_op_timeout: '3' } })
+      setCut(true)
+      const error = await rejection(fs.stat('/missing')).finally(() => setCut(false))
+      expect(error).to.include({ code: 'ERR_CEPH_FS_TIMEOUT', reason: 'unreachable' })
+      expect(hints).to.deep.equal([])
+    })
+
     it('after the mount, a call waits beyond its timeout, and completes when the MDS is back', async () => {
       const { options, hints, setCut } = await prepare()
       const { fs, dir } = await testbed.begin(options)

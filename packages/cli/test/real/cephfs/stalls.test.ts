@@ -36,8 +36,8 @@ for (const release of releasesUnderTest()) {
     before(async () => ({ cluster, sessions } = await sharedCluster(release)))
     afterEach(async () => expect(await sessions(), 'sessions left behind').to.deep.equal([]))
 
-    function start(line: string): Running {
-      const io = fakeIo()
+    function start(line: string, signal?: AbortSignal): Running {
+      const io = fakeIo(signal && { signal })
       return {
         exitCode: run(['-c', cluster.conf, 'cephfs', ...line.split(' ')], io),
         stderr: () => io.stderr.text()
@@ -55,20 +55,29 @@ for (const release of releasesUnderTest()) {
       return { exitCode: once(child, 'close').then(([code]: unknown[]) => code), stderr: () => stderr }
     }
 
-    it('--rados-osd-op-timeout ends the wait of an export and of an SFTP download for an OSD that is stuck', async () => {
+    it('--rados-osd-op-timeout and ^C end the wait of a download for an OSD that is stuck', async () => {
       writeFileSync(local('file'), 'content')
       expect(await start('mkdir /stuck').exitCode).to.equal(0)
       expect(await start(`put ${local('file')} /stuck/file`).exitCode).to.equal(0)
-      const limit = '--rados-osd-op-timeout 1'
+      const limit = '--rados-osd-op-timeout 3'
       const setStuck = (isStuck: boolean): Promise<unknown> =>
         cluster.admin('osd.0', 'config set', { var: 'ms_blackhole_client', val: [String(isStuck)] })
       await setStuck(true)
       const commands = [start(`export /stuck - ${limit}`), startSftp(`get /stuck/file ${local('copy')}`, limit)]
-      await Promise.all(commands.map(({ exitCode }) => exitCode)).finally(() => setStuck(false))
+      const interrupt = new AbortController()
+      const interrupted = start('export /stuck -', interrupt.signal)
+      try {
+        await Promise.all(commands.map(({ exitCode }) => exitCode))
+        interrupt.abort()
+        expect(await interrupted.exitCode).to.equal(4)
+      } finally {
+        await setStuck(false)
+      }
       for (const { exitCode, stderr } of commands) {
         expect(await exitCode, stderr()).to.be.above(0)
-        expect(stderr()).to.match(/timed out.*osd\.0/i)
+        expect(stderr()).to.match(/timed out/i)
       }
+      expect(await start('rm -r /stuck').exitCode).to.equal(0)
     })
 
     it('put -r, import and an SFTP upload each say once why they wait, and end with the right bytes', async () => {

@@ -1,0 +1,22 @@
+import { useSimulatedTime } from '@cephwire/testing/time'
+import { expect } from 'chai'
+import { withInterruptibleOutput } from '../src/io.js'
+import { fakeIo } from './support/io.js'
+
+describe('withInterruptibleOutput()', () => {
+  const time = useSimulatedTime()
+
+  it('writes wait for a stalled reader until a second after ^C, when that to stdout fails and that to stderr is dropped', async () => {
+    const interrupt = new AbortController()
+    const stalled = { write: () => undefined }
+    const io = withInterruptibleOutput({ ...fakeIo({ signal: interrupt.signal }), stdout: stalled, stderr: stalled })
+    const outcomes: unknown[] = []
+    for (const output of [io.stdout, io.stderr]) output.write(Buffer.from('a'), error => outcomes.push(error?.message))
+    await time.advance(60_000)
+    interrupt.abort()
+    await time.advance(999)
+    expect(outcomes).to.deep.equal([])
+    await time.advance(1)
+    expect(outcomes).to.deep.equal(['Interrupted', undefined])
+  })
+})
