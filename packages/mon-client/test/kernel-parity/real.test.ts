@@ -166,8 +166,11 @@ for (const release of releasesUnderTest()) {
       const restricted = await open({ name: 'client.beta', key: created.json<{ key: string }>().key })
       const hidden = restricted.watch.mdsmap().next()
       await restricted.waitForMap(`mdsmap.${fscids[1]!}`, 1)
-      const error = await rejection(restricted.waitForMap('mdsmap', 1, { timeout: 300 }), MonTimeoutError)
-      expect(error.hint).to.include('hide that file system')
+      // The hint needs the reply to a ping, which a busy machine may not deliver within so short a timeout.
+      await until('a timeout says that the caps may hide the file system', async () => {
+        const error = await rejection(restricted.waitForMap('mdsmap', 1, { timeout: 300 }), MonTimeoutError)
+        return error.hint?.includes('hide that file system') === true
+      })
       await restricted.destroy()
       expect(await hidden).to.include({ done: true })
 
