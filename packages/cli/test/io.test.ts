@@ -6,7 +6,7 @@ import { fakeIo } from './support/io.js'
 describe('withInterruptibleOutput()', () => {
   const time = useSimulatedTime()
 
-  it('writes wait for a stalled reader until a second after ^C, when that to stdout fails and that to stderr is dropped', async () => {
+  it('a second after ^C, a stalled write to stdout fails, and a stalled write to stderr is dropped', async () => {
     const interrupt = new AbortController()
     const stalled = { write: () => undefined }
     const io = withInterruptibleOutput({ ...fakeIo({ signal: interrupt.signal }), stdout: stalled, stderr: stalled })
