@@ -21,8 +21,8 @@ export function ownTime(): () => number {
 
 /** Installs fake timers that Cephwire's packages follow too. They ignore those of a plain `install()`. */
 export function installFakeTimers(config?: Parameters<typeof install>[0]): ReturnType<typeof install> {
-  // See packages/internal/src/timers.ts.
-  const timers = Reflect.get(globalThis, Symbol.for('cephwire.timers')) as object
+  // See packages/internal/src/timers.ts. The object is missing if the test has loaded no package.
+  const timers = (Reflect.get(globalThis, Symbol.for('cephwire.timers')) ?? {}) as object
   const real = { ...timers }
   const clock = install(config)
   Object.assign(timers, { setTimeout, clearTimeout, hrtime: process.hrtime })
