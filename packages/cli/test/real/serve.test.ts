@@ -78,6 +78,16 @@ for (const release of releasesUnderTest()) {
         expect(await metrics()).to.include('ceph_osd_up{ceph_daemon="osd.1"} 0')
       })
 
+      it('`cephwire serve` at the leader shows a new health check in /metrics after the only manager has been dropped', async () => {
+        await cluster.daemons.get('mgr.x')!.end('SIGKILL')
+        // The monitor would do the same after mon_mgr_beacon_grace.
+        await cluster.ask('mgr fail x')
+        await cluster.ask('osd set noout')
+        await until('the check is in the metrics', async () => (await metrics()).includes('OSDMAP_FLAGS'))
+        expect(await metrics()).to.include('cephwire_up 1')
+        expect((await fetch(new URL('readyz', url))).status).to.equal(200)
+      })
+
       it('`cephwire serve` reports stale data when the monitor acks keepalives but stops sending health reports', async () => {
         await cephOutput('tell', 'mon.a', 'config', 'set', 'mon_mgr_digest_period', '3600')
         await until('down in the metrics', async () => (await metrics()).includes('cephwire_up 0'))

@@ -4,6 +4,7 @@
   - shared.ts: maps, config and health share one subscription for each name on the main session.
   - dedicated.ts: the log, config-key prefixes and mdsmaps get one session for each watcher.
 */
+import { setTimer } from '@cephwire/internal'
 import { encodeMessage, MMonGetMap } from '@cephwire/messages'
 import { needsCaps, needsSecondCap } from './caps.js'
 import { DedicatedSubscription } from './dedicated.js'
@@ -16,6 +17,9 @@ import type { Clock, Message } from '@cephwire/messenger'
 import type { SessionKeeper } from '../session/keeper.js'
 import type { DedicatedSessions } from './dedicated.js'
 import type { AnyWatcher, Feed, Update, WatchBuffer, WatchOptions } from './watcher.js'
+
+/** Time after which a `mgrdigest` report is overdue. Monitors send one every `mon_mgr_digest_period`, by default 5 s. */
+const DIGEST_OVERDUE_MS = 6500
 
 type MainSession = Pick<SessionKeeper, 'state' | 'send'>
 
@@ -49,6 +53,7 @@ export class Subscriptions {
   readonly #dedicated = new Map<AnyWatcher, DedicatedSubscription>()
   /** Watchers that are waiting to join a subscription, oldest first. */
   readonly #joiners = new Map<AnyWatcher, Joiner>()
+  #cancelDigestTimer: (() => void) | undefined
   #barriersSent = 0
   #barriersPassed = 0
   readonly #awaitingReply = new Set<AnyWatcher>()
@@ -199,6 +204,7 @@ export class Subscriptions {
    */
   #sync(): void {
     if (this.#session.state !== 'have_session' || this.#ended) return
+    this.#expectDigest()
     const what = new Map<string, MonSubscribeItem>()
     for (const [name, subscription] of this.#shared) {
       const request = subscription.takeRequest()
@@ -207,6 +213,28 @@ export class Subscriptions {
     if (what.size === 0) return
     this.#session.send(subscribeMessage(what, this.#init.host))
     this.#renewal.sent()
+  }
+
+  /**
+   * Repeats the `mgrdigest` subscription whenever its watchers' next report is overdue. The leader cancels the timer of the
+   * reports when it drops the active manager (MgrMonitor::drop_active), and only a subscription starts that timer again.
+   *
+   * After the first report the subscription has a start above 0, which leaves a running timer alone (MgrMonitor::check_sub). A longer
+   * `mon_mgr_digest_period` is therefore respected.
+   */
+  #expectDigest(): void {
+    const subscription = this.#shared.get('mgrdigest')
+    if (subscription === undefined || subscription.watchers.size === 0) return this.#stopDigestTimer()
+    this.#cancelDigestTimer ??= setTimer(this.#init.clock, DIGEST_OVERDUE_MS, () => {
+      this.#cancelDigestTimer = undefined
+      subscription.resend()
+      this.#sync()
+    })
+  }
+
+  #stopDigestTimer(): void {
+    this.#cancelDigestTimer?.()
+    this.#cancelDigestTimer = undefined
   }
 
   /**
@@ -236,6 +264,7 @@ export class Subscriptions {
     }
     for (const watcher of subscription.watchers) this.#awaitingReply.delete(watcher)
     subscription.deliver(update)
+    if (name === 'mgrdigest') this.#stopDigestTimer()
     this.#sync()
   }
 
@@ -252,6 +281,7 @@ export class Subscriptions {
   sessionEnded(): void {
     this.#wasResetInSession = false
     this.#renewal.sessionEnded()
+    this.#stopDigestTimer()
     for (const subscription of this.#dedicated.values()) subscription.reconnect()
     for (const [name, subscription] of this.#shared) {
       this.#deferNewcomers(subscription)
@@ -289,6 +319,7 @@ export class Subscriptions {
   end(failure?: Error): void {
     this.#failure = failure
     this.#ended = true
+    this.#stopDigestTimer()
     const shared = [...this.#shared.values()].flatMap(({ watchers }) => [...watchers])
     for (const watcher of [...this.#joiners.keys(), ...shared, ...this.#dedicated.keys()]) watcher.end(this.#failure)
   }

@@ -514,6 +514,55 @@ describe('Subscriptions', () => {
     }
   })
 
+  describe('overdue health reports', () => {
+    const feed = feedOf({ isSnapshot: false, read: ({ front }) => ({ version: undefined, value: front[0]! }) })
+
+    /** Opens a watcher, and gives it its first report. */
+    function watch(): Watcher<number, number> {
+      const watcher = newest('mgrdigest', {}, feed)
+      handle(1)
+      session.sent = []
+      return watcher
+    }
+
+    it('mgrdigest is not subscribed again while its reports arrive every five seconds', async () => {
+      watch()
+      for (let i = 0; i < 5; i++) await clock.advance(5000).then(() => handle(1))
+      expect(session.sent).to.deep.equal([])
+    })
+
+    it('mgrdigest is subscribed again every 6.5 s without a report, with a start that does not force one', async () => {
+      watch()
+      newest('osdmap')
+      session.sent = []
+      await clock.advance(6499)
+      expect(session.sent).to.deep.equal([])
+      await clock.advance(1 + 6500)
+      expect(session.sent).to.deep.equal(['mgrdigest 1', 'mgrdigest 1'])
+    })
+
+    it('mgrdigest is subscribed again for a watcher whose predecessor has ended without a report', async () => {
+      await newest('mgrdigest', {}, feed).return()
+      await clock.advance(60_000)
+      newest('mgrdigest', {}, feed)
+      await clock.advance(6500)
+      expect(session.sent).to.deep.equal(['mgrdigest 0', 'mgrdigest 0'])
+    })
+
+    for (const [event, cause] of Object.entries<(watcher: Watcher<number, number>) => unknown>({
+      'its last watcher': watcher => watcher.return(),
+      'the session': () => subscriptions.sessionEnded(),
+      'the client': () => subscriptions.end()
+    })) {
+      it(`no timer waits for a report of mgrdigest after ${event} has ended`, async () => {
+        const watcher = watch()
+        expect(clock.sleepers).to.equal(1)
+        await cause(watcher)
+        expect(clock.sleepers).to.equal(0)
+      })
+    }
+  })
+
   describe('renewal after MMonSubscribeAck', () => {
     let renewed: number[]
     const ack = (interval: number): boolean =>
