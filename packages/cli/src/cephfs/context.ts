@@ -24,6 +24,8 @@ export interface CephfsContext {
   /** Options for a call that ^C should abort. */
   readonly op: { readonly signal: AbortSignal }
   readonly failures: Failures
+  /** Stops waiting out stalls, so that the default timeout ends the current and all later calls. */
+  readonly stopWaiting: () => void
 }
 
 /** The errors of a command that continues with its other files. */

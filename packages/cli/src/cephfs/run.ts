@@ -40,11 +40,17 @@ export async function runCephfs({ flags, line }: CephfsLine, io: Io): Promise<nu
   io.abortOnHangUp?.()
   const failures = new Failures(io)
   const op = { signal: io.signal }
+  const waits = waitOutStalls('cephfs', io)
+  let mayWait = true
+  const onStall: typeof waits = cause => mayWait && waits(cause)
+  const stopWaiting = (): void => {
+    mayWait = false
+  }
 
   const execute = async (mon: MonClient): Promise<number> => {
     try {
-      await withFileSystem({ ...options, mon, reuseMon: true, onStall: waitOutStalls('cephfs', io) }, io, fs =>
-        command.run({ fs, args, flags, io, op, failures })
+      await withFileSystem({ ...options, mon, reuseMon: true, onStall }, io, fs =>
+        command.run({ fs, args, flags, io, op, failures, stopWaiting })
       )
     } catch (error) {
       io.signal.throwIfAborted()

@@ -6,7 +6,7 @@ import type { Io } from '../io.js'
 import type { CephfsContext } from './context.js'
 
 /** Runs `cephfs sftp-server`, which serves one SFTP client until that client closes stdin or stdout. */
-export async function sftpServer({ fs, flags, io, op }: CephfsContext): Promise<void> {
+export async function sftpServer({ fs, flags, io, op, stopWaiting }: CephfsContext): Promise<void> {
   if (io.stdin.isTTY === true) {
     throw new ToolError('sftp-server is run by an SFTP client, such as: sftp -D cephwire-sftp-server')
   }
@@ -19,15 +19,22 @@ export async function sftpServer({ fs, flags, io, op }: CephfsContext): Promise<
     if (message !== lastMessage) printStderr(io, escapeLine(`cephfs: ${message}`)).catch(() => undefined)
     lastMessage = message
   }
-  await serveSftp(fs, stdioOf(io), { ...op, readOnly: flags.readOnly, privileged: flags.privileged, onError })
+  // A request that outlasts its client must not be executed minutes later, over the changes of the next client. It is not aborted,
+  // since a client that has only closed stdin still reads the replies.
+  const stream = stdioOf(io, stopWaiting).once('close', stopWaiting)
+  await serveSftp(fs, stream, { ...op, readOnly: flags.readOnly, privileged: flags.privileged, onError })
 }
 
-function stdioOf({ stdin, stdout }: Io): Duplex {
+/** @param onEnd called when stdin ends, even if the stream still has unread requests */
+function stdioOf({ stdin, stdout }: Io, onEnd: () => void): Duplex {
   const input = stdin[Symbol.asyncIterator]()
   return new Duplex({
     read() {
       input.next().then(
-        next => this.push(next.done === true ? null : next.value),
+        next => {
+          if (next.done === true) onEnd()
+          this.push(next.done === true ? null : next.value)
+        },
         (error: unknown) => this.destroy(error as Error)
       )
     },

@@ -9,10 +9,13 @@ import { text } from 'node:stream/consumers'
 import { setTimeout } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { run } from '@cephwire/cli'
+import { connect } from '@cephwire/fs'
 import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest } from '@cephwire/testing/ceph'
 import { IS_FULL_SIZE, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
+import { Failures } from '../../../src/cephfs/context.js'
+import { sftpServer } from '../../../src/cephfs/sftp-server.js'
 import { temporaryDirectory } from '../../support/files.js'
 import { fakeIo } from '../../support/io.js'
 import { readTree, writeTree } from '../../support/trees.js'
@@ -81,6 +84,48 @@ for (const release of releasesUnderTest()) {
       }
       expect(await start('rm -r /stuck').exitCode).to.equal(0)
     })
+
+    /** SSH_FXP_INIT for version 3, and SSH_FXP_REMOVE of `/gone` with the ID 1. */
+    const REMOVAL = Buffer.from('000000050100000003' + '0000000e0d00000001000000052f676f6e65', 'hex')
+
+    it('sftp-server stops waiting out stalls when its input ends, and still sends its replies', async () => {
+      const fs = await connect({ conf: cluster.conf })
+      const io = fakeIo({ stdin: REMOVAL })
+      const stops: string[] = []
+      const stopWaiting = (): void => void stops.push(io.stdout.text())
+      const context = {
+        fs,
+        args: [],
+        flags: {},
+        io,
+        op: { signal: io.signal },
+        failures: new Failures(io),
+        stopWaiting
+      }
+      await sftpServer(context).finally(() => fs.close())
+      expect(stops[0]).to.not.include('ENOENT')
+      expect(io.stdout.text()).to.include('ENOENT')
+    })
+
+    // This takes the default timeout.
+    if (IS_FULL_SIZE) {
+      it('sftp-server whose input has ended fails a stalled request, and ends while the cluster is still paused', async () => {
+        async function* input(): AsyncGenerator<Buffer> {
+          await cluster.ask('osd pause')
+          yield REMOVAL
+          await until('the server has reported the pause', () => Promise.resolve(io.stderr.text().includes('waiting')))
+        }
+        const io = fakeIo()
+        await run(['-c', cluster.conf, 'cephfs', 'put', '-', '/gone'], fakeIo())
+        try {
+          await run(['-c', cluster.conf, 'cephfs', 'sftp-server'], { ...io, stdin: input() })
+        } finally {
+          await cluster.ask('osd unpause')
+        }
+        expect(io.stdout.text()).to.include('timed out')
+        await until('the MDS has closed the session', async () => ((await sessions()) as unknown[]).length === 0)
+      })
+    }
 
     it('put -r, import and an SFTP upload each say once why they wait, and end with the right bytes', async () => {
       const files = Array.from({ length: sized(20, 600) }, (_, i) => [`f${i}`, `file ${i}`] as const)
