@@ -79,6 +79,12 @@ describe('an invalid command line', () => {
   const cases: readonly [title: string, args: () => readonly string[], exitCode: number, expected: RegExp][] = [
     ['a missing keyring', () => ['-c', conf(), '-k', file('absent')], 1, /No keyring for client.admin.*absent/],
     [
+      'an empty keyring path',
+      () => ['-c', conf(), '-k', ''],
+      1,
+      /No keyring for client.admin, the keyring path is empty:/
+    ],
+    [
       'a malformed keyring',
       () => ['-c', conf(), '-k', file('bad.keyring', '[client.admin]\n\tkey = AQ!!\n')],
       1,

@@ -76,7 +76,9 @@ function finding(error: unknown, config: ResolvedConfig, from: string, signal: A
   }
 }
 
-function describeMissingMonHost({ confFile }: ResolvedConfig): string {
+function describeMissingMonHost({ confFile, options }: ResolvedConfig): string {
+  const from = options.sourceOf('mon_host')
+  if (from !== 'default') return `The value of mon_host from ${source(from)} is empty`
   return confFile === undefined ? 'There is no configuration file and no -m' : `${confFile} has no mon_host`
 }
 

@@ -52,6 +52,18 @@ describe('cephwire doctor: mon_host', () => {
     expect(check?.advice).to.include('  mon_host = ADDRESS,ADDRESS')
   })
 
+  it('`cephwire doctor` says that mon_host is empty if -m has an empty value', async () => {
+    const resolveSrv = (): Promise<never> => Promise.reject(new Error('no'))
+    const [check] = await runChecks(
+      { config: { mon_host: '' } },
+      { resolveSrv, readResolvConf: () => Promise.resolve('') }
+    )
+    expect(check).to.deep.include({
+      problem: 'mon-host-missing',
+      summary: 'The value of mon_host from the command line is empty, and DNS has no record for ceph-mon'
+    })
+  })
+
   it('`cephwire doctor` suggests adding an SRV record if none exists for mon_dns_srv_name', async () => {
     const resolveSrv = (): Promise<never> => Promise.reject(new Error('no'))
     const [check] = await runChecks({ config: { mon_dns_srv_name: 'ceph-mon_example.com' } }, { resolveSrv })

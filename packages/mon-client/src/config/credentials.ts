@@ -149,8 +149,9 @@ function keyFromKeyrings(paths: readonly string[], entity: AuthEntity): CryptoKe
     }
   }
   if (accessError !== undefined) throw accessError
+  const searched = paths.length === 0 ? 'the keyring path is empty' : `looked for ${paths.join(', ')}`
   throw new KeyringError(
-    `No keyring for ${formatAuthEntity(entity)}, looked for ${paths.join(', ')}: specify a keyring path or a key. ` +
+    `No keyring for ${formatAuthEntity(entity)}, ${searched}: specify a keyring path or a key. ` +
       'For a cluster without cephx, set auth_client_required = none',
     { reason: 'no-file' }
   )

@@ -258,7 +258,7 @@ function resolveMonitorSource(
     return { value: { kind: 'mon_addr', monitors }, source: `${conf!.file} [mon.x]`, precedence: CONF_PRECEDENCE }
   }
   const srvName = srv?.value ?? DEFAULT_DNS_SRV_NAME
-  return { value: { kind: 'dns_srv', srvName, advice: noMonitorsAdvice(conf, tried) }, source, precedence }
+  return { value: { kind: 'dns_srv', srvName, advice: noMonitorsAdvice(values, conf, tried) }, source, precedence }
 }
 
 /** Returns `mon_host` without its invalid items. The caller's own options are kept as they are, and refused later. */
@@ -269,7 +269,11 @@ function usableMonHost({ value, source }: Sourced<string>, values: ConfigValues)
   )
 }
 
-function noMonitorsAdvice(conf: CephConf | undefined, tried: readonly string[]): string {
+function noMonitorsAdvice(values: ConfigValues, conf: CephConf | undefined, tried: readonly string[]): string {
+  // An empty value, as from an unset shell variable, hides that of ceph.conf.
+  const monHost = values.expanded('mon_host')
+  if (monHost?.value === '')
+    return `The value of mon_host is empty (${monHost.source}): list the monitors there, or remove it`
   const add = 'mon_host = ADDRESS[,ADDRESS…]'
   if (conf !== undefined) return `${conf.file} lists no monitors: add "${add}" to its [global] section`
   const files = tried.length === 0 ? '' : ` (looked for ${tried.join(', ')})`

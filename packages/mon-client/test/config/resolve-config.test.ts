@@ -357,6 +357,14 @@ describe('resolveMonitors()', () => {
     )
   })
 
+  it('resolveMonitors() names the source of an empty mon_host, and does not blame the ceph.conf that it hides', async () => {
+    const file = temporary('hidden.conf')
+    writeFileSync(file, '[global]\nmon_host = 10.0.0.1\n')
+    const config = await resolveConfig({ conf: file }, { CEPH_ARGS: '--mon-host=' })
+    const error: unknown = await resolveMonitors(config, dns).catch((error: unknown) => error)
+    expect((error as Error).message).to.match(/^The value of mon_host is empty \(CEPH_ARGS\): /)
+  })
+
   it('resolveMonitors() rejects with DnsError when an explicit mon_dns_srv_name has no records', async () => {
     const config = await resolveConfig({ conf: devNull, config: { mon_dns_srv_name: 'mons_example.com' } }, {})
     const error: unknown = await resolveMonitors(config, dns).catch((error: unknown) => error)
