@@ -40,6 +40,7 @@ export interface InternalPoolView extends PoolView {
 export const withView = (pool: Pool, view: InternalPoolView): Pool => pool.with(view)
 
 export { countObjects, objectTruncation, periodOf, toImage, toObjects } from './layout.js'
+export type { ObjectExtent } from './layout.js'
 export { amendError, ignoreErrno } from './errors.js'
 export { causeBehind } from './objecter/op.js'
 export { LATE_REPLY_MS } from './objecter/stalls.js'

@@ -45,10 +45,10 @@ export type RunStep = <T>(work: (call: Call) => Promise<T>) => Promise<T>
 
 export type OnStored = (end: number) => void
 
-/** Splits a range into aligned chunks, none of which crosses a multiple of `unit`. */
-export function* split(start: number, end: number, unit: number = CHUNK_BYTES): Generator<Extent, void, undefined> {
+/** Splits a range into aligned chunks. */
+export function* split(start: number, end: number): Generator<Extent, void, undefined> {
   for (let offset = start; offset < end;) {
-    const length = Math.min(CHUNK_BYTES - (offset % CHUNK_BYTES), unit - (offset % unit), end - offset)
+    const length = Math.min(CHUNK_BYTES - (offset % CHUNK_BYTES), end - offset)
     yield { offset, length }
     offset += length
   }
@@ -311,7 +311,9 @@ export class FileIo implements Target {
       }
     }
     if (isOrderedAppend) {
-      for (const chunk of split(position, end, state.data.layout.objectSize)) await writeChunk(chunk)
+      // A short append is one chunk wherever it lies, so that no other client gets the cap in the middle of a line.
+      const chunks = data.length <= CHUNK_BYTES ? [{ offset: position, length: data.length }] : split(position, end)
+      for (const chunk of chunks) await writeChunk(chunk)
     } else await forEachChunk(position, end, writeChunk)
     if (needs.sync || (state.isStriped && end >= state.size)) await this.sync(call)
     return end

@@ -4,13 +4,13 @@
   Each op carries the file's last truncation. The MDS truncates objects later, in the background, and the OSDs put that
   truncation and the op in order by its seq.
 */
-import { onSettled, settleAll } from '@cephwire/internal'
+import { copyBuffer, onSettled, settleAll } from '@cephwire/internal'
 import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { RadosError } from '@cephwire/rados'
 import { causeBehind, diagnoseOps, ignoreErrno, objectTruncation, toObjects, withView } from '@cephwire/rados/internal'
 import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { DataExtent, Extent, Pool } from '@cephwire/rados'
-import type { InternalPoolView } from '@cephwire/rados/internal'
+import type { InternalPoolView, ObjectExtent } from '@cephwire/rados/internal'
 import type { Client } from '../client/client.js'
 import type { Call, CallOptions, Waiter } from '../core/call.js'
 import type { CapRef } from '../mds/held-cap.js'
@@ -99,7 +99,8 @@ export async function mapObjects(
  * Writes a range of a file, and releases the cap reference when the OSDs have replied. After a timeout or an abort,
  * the ops that were sent continue and keep the reference: another client must not get the file while they can still land.
  *
- * @param isOrderedAppend whether the size may grow only by data that is known to be stored, so that an upload can be resumed from it
+ * @param isOrderedAppend whether the size may grow only by data that is known to be stored, so that an upload can be resumed from it.
+ *   The objects are then written in turn. Once the first op has been sent, a timeout or an abort stops none of the others
  */
 export async function writeObjects(
   client: Client,
@@ -124,8 +125,7 @@ export async function writeObjects(
   /** The wait of the call. It begins after the ops that need not queue have been sent. */
   let waiter: Waiter<void> | undefined
   let end: number | undefined
-  const extents = toObjects(ref.data.layout, { offset: position, length: data.length })
-  const writes = [...extents].map(async ({ object, offset, length, logicalOffset }) => {
+  const write = async ({ object, offset, length, logicalOffset }: ObjectExtent): Promise<void> => {
     const name = objectName(file, object)
     const controller = client.controllers.acquire()
     const beforeSend = (): Promise<void> | undefined => {
@@ -145,7 +145,7 @@ export async function writeObjects(
       const view = withView(pool, {
         snapContext: ref.snapContext,
         full: 'try',
-        survivesAbort: 'sent',
+        survivesAbort: isOrderedAppend && logicalOffset > position ? 'all' : 'sent',
         beforeSend,
         ...viewOf(ref, object)
       })
@@ -161,8 +161,15 @@ export async function writeObjects(
     } finally {
       pending.delete(controller)
     }
-  })
-  const written = settleAll(writes).finally(() => ref.release(end))
+  }
+  const writeRange = async (): Promise<void> => {
+    const { layout } = ref.data
+    const range = { offset: position, length: data.length }
+    if (!isOrderedAppend) return settleAll(Array.from(toObjects(layout, range), write))
+    // The file is not striped, so the stripe units of an object follow each other, and one op writes them all.
+    for (const extent of toObjects({ ...layout, stripeUnit: layout.objectSize }, range)) await write(extent)
+  }
+  const written = writeRange().finally(() => ref.release(end))
   // If the call has already ended, wait() does not start.
   written.catch(() => undefined)
   const start = (started: Waiter<void>): (() => void) => {
@@ -182,7 +189,8 @@ export async function writeObjects(
     })
   } finally {
     // An op that waits for an OSD would block other clients of the file, and the close of the session.
-    // An op that was sent goes on with a copy of its data.
+    // An op that was sent goes on with a copy of its data, and so does the rest of an append.
+    if (isOrderedAppend && end !== position + data.length) data = copyBuffer(data)
     for (const controller of pending.keys()) controller.abort()
   }
 }

@@ -1,5 +1,5 @@
 import { pipeline } from 'node:stream/promises'
-import { MdsOp } from '@cephwire/messages/internal/mds'
+import { Cap, CapOp, MdsOp } from '@cephwire/messages/internal/mds'
 import { RadosOutcomeUnknownError } from '@cephwire/rados'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
@@ -93,10 +93,24 @@ describe('the order of appends', () => {
     expect([await roundsOf(striped), await roundsOf(plain)]).to.deep.equal([[[1, 2]], [[1, 2]]])
   })
 
-  it('the stripe units of one object are appended together', async () => {
+  it('the stripe units of one object are appended by one op', async () => {
     const scene = await start({ stripeUnit: 64 * KiB })
     track(scene.fs.appendFile('/file', 'abc'))
-    expect(await roundsOf(scene)).to.deep.equal([[1, 2]])
+    expect(await roundsOf(scene)).to.deep.equal([[3]])
+  })
+
+  it('a short append keeps a revoked cap until both of its objects have their data', async () => {
+    const scene = await start()
+    const handle = await scene.fs.open('/file', 'a')
+    const appending = track(handle.appendFile('abc'))
+    await scene.settle()
+    scene.mds.caps(CapOp.Revoke, { caps: Cap.Pin, size: BigInt(4 * MiB - 1), maxSize: BigInt(64 * MiB) })
+    await scene.settle()
+    expect(await roundsOf(scene)).to.deep.equal([[1], [2]])
+    expect([appending.state, scene.mds.flushes.map(({ size }) => Number(size))]).to.deep.equal([
+      'resolved',
+      [4 * MiB + 2]
+    ])
   })
 
   it('the size covers a write at a position whose outcome is unknown, but not such an append', async () => {
@@ -109,10 +123,10 @@ describe('the order of appends', () => {
     expect((await writer.stat()).size).to.equal(4 * MiB)
   })
 
-  it('an aborted append stores nothing after the chunk that is in flight', async () => {
+  it('an aborted append of more than 4 MiB stores nothing after the chunk that is in flight', async () => {
     const scene = await start()
     const stop = new AbortController()
-    track(scene.fs.appendFile('/file', 'abc', { signal: stop.signal }))
+    track(scene.fs.appendFile('/file', Buffer.alloc(4 * MiB + 1), { signal: stop.signal }))
     await scene.settle()
     stop.abort()
     expect(await roundsOf(scene)).to.deep.equal([[1]])

@@ -133,7 +133,10 @@ describeWithTestbed(testbed => {
     })
 
     it('a call that is aborted at random neither leaves part of a line in a log nor changes the result of the next call', async () => {
-      const [log, file] = [`${dir}/log`, `${dir}/file`]
+      const [log, file] = [`${dir}/logs/log`, `${dir}/file`]
+      // Most long lines cross the end of an object.
+      await fs.mkdir(`${dir}/logs`)
+      await fs.setLayout(`${dir}/logs`, { stripeUnit: 65_536, objectSize: 65_536 })
       const handle = await fs.open(log, 'a')
       let aborts = 0
       /** Aborts a call after some turns of the event loop or milliseconds. Returns whether it has succeeded. */
@@ -150,7 +153,7 @@ describeWithTestbed(testbed => {
       const confirmed: string[] = []
       const sent = new Set<string>()
       for (let i = 0; i < 15 * ROUNDS; i++) {
-        const [long, short] = [`${i} ${'long'.repeat(20)}`, `${i} short`]
+        const [long, short] = [`${i} ${'long'.repeat(12_000)}`, `${i} short`]
         sent.add(long).add(short)
         const append = pick([handle, { appendFile: fs.appendFile.bind(fs, log) }])
         if (await abortSoon(options => append.appendFile(`${long}\n`, options))) confirmed.push(long)
@@ -165,7 +168,7 @@ describeWithTestbed(testbed => {
       const lines = String(await testbed.libcephfs.call<Buffer>('readFile', log)).split('\n')
       expect(lines.pop()).to.equal('')
       expect(
-        lines.filter(line => !sent.delete(line)),
+        lines.filter(line => !sent.delete(line)).map(line => line.slice(0, 20)),
         'torn or repeated lines'
       ).to.deep.equal([])
       expect(lines.filter(line => confirmed.includes(line))).to.deep.equal(confirmed)
