@@ -1,6 +1,6 @@
 import { checkOptions, copyOptions, createSystemClock, onAbort, optionError, refuseOtherCopy } from '@cephwire/internal'
 import { MonClient, MonCommandError } from '@cephwire/mon-client'
-import { inheritOptions, monClientOptionKinds, connectToMds } from '@cephwire/mon-client/internal'
+import { connectToMds, diagnoseRefusal, inheritOptions, monClientOptionKinds } from '@cephwire/mon-client/internal'
 import { connect as connectToRados } from '@cephwire/rados'
 import { preconnect } from '@cephwire/rados/internal'
 import { CephFs } from './cephfs.js'
@@ -14,7 +14,6 @@ import { CephFsError, closedError, hasCode, ignoreCodes } from './core/errors.js
 import { namesOf } from './mds/resolver.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { FsMap, Filesystem } from '@cephwire/maps'
-import type { WatchIterator } from '@cephwire/mon-client'
 import type { Rados, RadosOptions } from '@cephwire/rados'
 import type { StallListener } from './client/stalls.js'
 import type { Identity } from './mds/request.js'
@@ -106,18 +105,13 @@ function identityOf({ uid, gid, groups }: CephFsOptions): Identity {
   }
 }
 
-/** Returns the next update of a subscription, within the timeout of the call. */
-async function nextOf<T>(call: Call, updates: WatchIterator<T>, name: string): Promise<T> {
-  const hint = `the monitors have not sent the ${name}`
-  const next = await call.waitFor(updates.next(), () => ({ reason: 'unreachable', hint }))
-  if (next.done === true) throw closedError(call)
-  return next.value
-}
-
 async function listFileSystems(call: Call, mon: MonClient): Promise<FsMap> {
   const updates = mon.watch.fsmap({ onetime: true })
   try {
-    return (await nextOf(call, updates, 'list of file systems')).map
+    const hint = 'the monitors have not sent the list of file systems'
+    const next = await call.waitFor(updates.next(), () => diagnoseRefusal(mon) ?? { reason: 'unreachable', hint })
+    if (next.done === true) throw closedError(call)
+    return next.value.map
   } finally {
     await updates[Symbol.asyncDispose]()
   }

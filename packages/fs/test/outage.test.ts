@@ -13,7 +13,7 @@ import { createTestMonitor } from '@cephwire/test-monitor'
 import { rejection } from '@cephwire/testing/async'
 import { useSimulatedTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
-import { mapOf, Scene, track } from './support/scripted.js'
+import { file as inodeOf, mapOf, MiB, Scene, track } from './support/scripted.js'
 import type { FileHandle } from '@cephwire/fs'
 import type { MemoryNetwork } from '@cephwire/messenger/testing'
 import type { Rados, RadosOptions } from '@cephwire/rados'
@@ -125,6 +125,108 @@ describe('a client that is cut off or paused', () => {
       expect(await failing).to.include({ code })
     })
   }
+
+  it('an append across two objects is stored whole or not at all, whenever it is aborted and its buffer is reused', async () => {
+    // With one op in flight, each part of the append also waits unsent for some time.
+    await time.run(start(undefined, { maxInflightOps: 1 }))
+    const outcomes = new Set<string>()
+    for (let ms = 0; ms < 12; ms++) {
+      const inode = inodeOf({ ino: BigInt(0x2000 + ms), size: BigInt(4 * MiB - 1), maxSize: BigInt(8 * MiB) })
+      scene.mds.override = ({ path }) => (path.path.endsWith('log') || path.ino === inode.ino ? { inode } : undefined)
+      const log = await time.run(scene.fs.open('/log', 'a+'))
+      const [line, stop] = [Buffer.from('abc'), new AbortController()]
+      const others = Promise.all([1, 2].map(() => file.read({ position: 0, length: 3 })))
+      const appending = log.appendFile(line, { signal: stop.signal }).then(
+        () => 'resolved',
+        () => 'aborted'
+      )
+      await time.advance(ms)
+      stop.abort()
+      const state = await time.run(appending)
+      line.fill('x')
+      await time.run(Promise.all([others, log.appendFile('|')]))
+      const { buffer, bytesRead } = await time.run(log.read({ position: 4 * MiB - 1, length: 8 }))
+      outcomes.add(`${state} ${buffer.toString('latin1', 0, bytesRead)}`)
+    }
+    expect([...outcomes]).to.deep.equal(['aborted |', 'aborted abc|', 'resolved abc|'])
+  })
+
+  describe('a client that gets no ticket', () => {
+    const REFUSED = /Monitor refused authentication .* with EACCES/
+
+    /** Removes the client's key, and resets its connections. */
+    async function removeKey(): Promise<void> {
+      await time.run(rados.mon.command({ prefix: 'auth rm', entity: 'client.admin' }))
+      network.reset()
+    }
+
+    /** Lets the tickets expire while nothing can be reached. The OSD can be reached again afterwards. */
+    async function outlastTickets(): Promise<void> {
+      network.fault('partition')
+      network.reset()
+      time.pause(2 * 3600_000)
+      await time.advance(100)
+      network.heal()
+    }
+
+    it('onStall learns of a refused key after an earlier cause, and the call goes on waiting', async () => {
+      const causes: { reason: string; hint: string }[] = []
+      await time.run(start(cause => causes.push(cause) > 0))
+      await removeKey()
+      cutOffMonitors()
+      const listing = track(rados.listPools())
+      await time.advance(25_000)
+      network.heal()
+      await time.advance(120_000)
+      expect([listing.state, ...new Set(causes.map(({ reason }) => reason))]).to.deep.equal([
+        'pending',
+        'unreachable',
+        'refused'
+      ])
+      expect(causes.at(-1)!.hint).to.match(REFUSED)
+    })
+
+    it('calls on objects, images and files that need a ticket time out with the reason refused', async () => {
+      await time.run(start())
+      const pool = await time.run(rados.openPool('vms'))
+      await removeKey()
+      cutOffMonitors()
+      await outlastTickets()
+      const calls = [pool.stat('a'), image.write('new'), file.write('new', 0), file.read({ position: 0, length: 3 })]
+      for (const error of await time.run(Promise.all(calls.map(call => rejection(call))))) {
+        expect(error).to.include({ reason: 'refused' })
+        expect(error.message).to.match(REFUSED).and.not.include('cannot be reached')
+      }
+    })
+
+    it('a call that needs a new mdsmap times out with the reason refused, and one that a connected daemon delays does not', async () => {
+      await time.run(start())
+      const pool = await time.run(rados.openPool('vms'))
+      await removeKey()
+      cluster.osd(0).faults = { silent: true }
+      scene.mds.autoReply.requests = false
+      const slow = await time.run(
+        Promise.all(
+          [pool.stat('a', { timeout: 5000 }), scene.fs.stat('/file', { timeout: 5000 })].map(call => rejection(call))
+        )
+      )
+      for (const error of slow) expect(error).to.include({ reason: 'slow' })
+      scene.client.ranks.update(mapOf([2, MdsState.REPLAY]))
+      expect(await time.run(rejection(scene.fs.stat('/file')))).to.include({ reason: 'refused' })
+    })
+
+    it('calls that wait for a ticket from monitors that are cut off say so, and do not blame the OSD or the MDS', async () => {
+      await time.run(start())
+      const pool = await time.run(rados.openPool('vms'))
+      await outlastTickets()
+      cutOffMonitors()
+      scene.mds.autoReply.requests = false
+      scene.mds.lastError = new Error('The peer closed the connection')
+      const [ofOsd, ofMds] = await time.run(Promise.all([rejection(pool.stat('a')), rejection(scene.fs.stat('/file'))]))
+      expect(ofOsd).to.include({ reason: 'unreachable', hint: 'the monitors have not issued a ticket for osd.0' })
+      expect(ofMds).to.include({ reason: 'unreachable', hint: 'the monitors have not issued a ticket for mds.1' })
+    })
+  })
 
   it('reads that reach their OSD before the MDS has renewed the session wait without polling, and then complete', async () => {
     await time.run(start(() => true))

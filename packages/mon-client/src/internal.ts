@@ -1,11 +1,14 @@
 /// <reference types="node" preserve="true" />
 // For the other packages of Cephwire. Not part of the public API.
+import { ServiceId } from '@cephwire/auth'
+import { refusalOf } from './requests/timeout-cause.js'
 import type { Connection, LosslessSession } from '@cephwire/messenger'
 import type { WaitOptions } from './call-options.js'
 import type { MonClient } from './client.js'
 import type { CephOptions } from './config/ceph-options.js'
 import type { ConnectToOptions } from './daemons/connection.js'
 import type { ConnectToMdsOptions, MdsTarget } from './daemons/mds.js'
+import type { Refusal } from './requests/timeout-cause.js'
 import type { OsdMapUpdate } from './subscriptions/decoded-maps.js'
 import type { EncodedOsdMaps } from './subscriptions/maps.js'
 
@@ -23,10 +26,16 @@ export const connectToOsd = (
 export const getOsdMapEpochInBackground = async (mon: MonClient, options: WaitOptions): Promise<number> =>
   (await mon.getVersionInBackground('osdmap', options)).newest
 
+export const lacksTicket = (mon: MonClient, service: 'Osd' | 'Mds'): boolean => mon.lacksTicket(ServiceId[service])
+
 export const sharedEpochsOf = (update: OsdMapUpdate): EncodedOsdMaps => update.shared
 
 export const unsupportedOptionError = (options: CephOptions, name: string, advice: string): Error =>
   options.refusal(name, advice)
+
+/** Returns the cause of each wait for a map, a ticket or a monitor's reply while the monitors reject the key; otherwise undefined. */
+export const diagnoseRefusal = (mon: MonClient): Refusal | undefined =>
+  mon.state === 'hunting' ? refusalOf(mon.attempts) : undefined
 
 export { inheritOptions } from './connect.js'
 export { monClientOptionKinds } from './options.js'

@@ -152,6 +152,8 @@ describe('the API conventions in @cephwire/mon-client', () => {
       connectToMds: { exempt: 'it is tested as a member of MonClient' },
       connectToOsd: { exempt: 'it is tested as connectTo() of MonClient' },
       getOsdMapEpochInBackground: { exempt: 'only the objecter calls it, with fixed options' },
+      diagnoseRefusal: { exempt: 'it reads the state of a client' },
+      lacksTicket: { exempt: 'it reads the state of a client' },
       sharedEpochsOf: { exempt: 'it gives the objecter the bytes that the watchers share' },
       unsupportedOptionError: { exempt: 'it returns an error' }
     }
@@ -232,6 +234,7 @@ describe('the API conventions in @cephwire/mon-client', () => {
       destroyAfterAbort: INTERNAL,
       hasLeftMsgr1: INTERNAL,
       usesCephx: INTERNAL,
+      lacksTicket: INTERNAL,
       attempts: INTERNAL
     }
   })

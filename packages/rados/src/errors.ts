@@ -112,10 +112,12 @@ export type TimeoutReason =
   /** The OSD has sent a backoff. By default it does so if the PG is inactive, or the object is unfound. */
   | 'backoff'
   /**
-   * The op is not on a connection: the OSD cannot be reached, the handshake fails, no osdmap has arrived, the
+   * The op is not on a connection: the OSD cannot be reached, the handshake fails, no osdmap or ticket has arrived, the
    * client's throttle is full, or the op is held back until a lease is renewed. The hint says which.
    */
   | 'unreachable'
+  /** The op is not on a connection, and the monitors refuse the client's key, so that no osdmap or ticket can arrive. */
+  | 'refused'
   /** The op was sent, and the OSD has not replied. */
   | 'slow'
 
@@ -129,7 +131,7 @@ export interface TimeoutCause {
   readonly osds: readonly number[]
   /** Human-readable description of the probable cause. */
   readonly hint: string
-  /** Error of the last attempt to connect to the OSD, or of the last connection. */
+  /** Error of the last attempt to connect to the OSD, or of the last connection. For `refused`, the error from the monitor. */
   readonly cause?: unknown
 }
 

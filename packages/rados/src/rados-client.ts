@@ -1,4 +1,5 @@
 import { systemClock, withDeadline } from '@cephwire/internal'
+import { diagnoseRefusal } from '@cephwire/mon-client/internal'
 import { READER_IDLE_TIMEOUT_MS } from './calls.js'
 import { closedError, RadosClosedError, RadosError, RadosTimeoutError, withMayHaveExecuted } from './errors.js'
 import { nearestTo, roundRobin } from './objecter/replica-read.js'
@@ -333,8 +334,9 @@ export class RadosClient {
       if (this.lifecycle.isDestroyed) return closedError(ref, writes)
       age += STALL_CHECK_MS
       waited += STALL_CHECK_MS
-      if (age >= LATE_REPLY_MS && this.objecter.stalls.report(onStall, NO_REPLY, systemClock.now())) waited = 0
-      return limit > 0 && waited >= limit ? new RadosTimeoutError(ref, limit, NO_REPLY, writes) : undefined
+      const cause = { ...NO_REPLY, ...diagnoseRefusal(this.mon) }
+      if (age >= LATE_REPLY_MS && this.objecter.stalls.report(onStall, cause, systemClock.now())) waited = 0
+      return limit > 0 && waited >= limit ? new RadosTimeoutError(ref, limit, cause, writes) : undefined
     }
     return withDeadline({ clock: systemClock, timeout: STALL_CHECK_MS, onTimeout, signals: [signal] }, signal =>
       request({ signal, timeout: 0 })
@@ -351,7 +353,8 @@ export class RadosClient {
    * @throws RadosTimeoutError; RadosClosedError; the signal's reason
    */
   #mapOf(epoch: number, pool: string, { since, timeout, signal }: Limits): Promise<OsdMap> {
-    const onTimeout = (): Error => new RadosTimeoutError({ pool, oid: '' }, timeout, NO_MAP, false)
+    const onTimeout = (): Error =>
+      new RadosTimeoutError({ pool, oid: '' }, timeout, { ...NO_MAP, ...diagnoseRefusal(this.mon) }, false)
     const left = timeout === 0 ? undefined : Math.max(0, since + timeout - systemClock.now())
     return withDeadline({ clock: systemClock, timeout: left, onTimeout, signals: [signal] }, signal =>
       this.objecter.osdmap.waitForEpoch(epoch, signal)

@@ -161,6 +161,7 @@ export class Client {
     this.ranks = new Ranks(
       {
         clock,
+        mon: rados.mon,
         connect,
         metadata: new Map(Object.entries({ ...metadata, ...this.settings.metadata, root: `/${root.join('/')}` })),
         epochBarrier: () => this.caps.epochBarrier,
@@ -253,7 +254,8 @@ export class Client {
     }
     if (cause instanceof RadosClosedError) return closedError
     if (cause instanceof RadosTimeoutError) {
-      return call => new CephFsTimeoutError(call, timeout, { reason: 'osd', hint: cause.hint, cause })
+      const reason = cause.reason === 'refused' ? 'refused' : 'osd'
+      return call => new CephFsTimeoutError(call, timeout, { reason, hint: cause.hint, cause })
     }
     if (!(cause instanceof RadosError)) return () => cause as Error
     // A missing pool must not look like a missing file.

@@ -5,6 +5,7 @@
   space. An MDS does not say why it is slow, so from the first stall on the client follows the osdmap.
 */
 import { OsdMapFlag, PoolFlag } from '@cephwire/maps'
+import { diagnoseRefusal } from '@cephwire/mon-client/internal'
 import { LATE_REPLY_MS, sinceStall } from '@cephwire/rados/internal'
 import type { Clock } from '@cephwire/internal'
 import type { OsdMap } from '@cephwire/maps'
@@ -45,7 +46,7 @@ export class Stalls implements StallPolicy {
     if (sinceStall(this.#rados) < since) return true
     if (cause.reason === 'osd') return false
     const waitsForLateReply = (): boolean => this.isMounted && waited >= LATE_REPLY_MS && this.#report(cause)
-    if (cause.reason === 'unreachable') return waitsForLateReply()
+    if (cause.reason === 'unreachable' || cause.reason === 'refused') return waitsForLateReply()
     void this.#follow()
     // The next check has the osdmap, unless the monitors cannot be reached either.
     if (this.#map === undefined) return waitsForLateReply()
@@ -62,7 +63,7 @@ export class Stalls implements StallPolicy {
 
   async waitForSpace(call: Call, dataPool?: number): Promise<boolean> {
     const hint = 'the monitors have not sent the osdmap'
-    await call.waitFor(this.#follow(), () => ({ reason: 'unreachable', hint }))
+    await call.waitFor(this.#follow(), () => diagnoseRefusal(this.#rados.mon) ?? { reason: 'unreachable', hint })
     const pool = dataPool === undefined ? this.#metadataPool : BigInt(dataPool)
     if (dataPool === undefined) {
       // The same errors of an MDS have other causes too, such as a directory that is too large.

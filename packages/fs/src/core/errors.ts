@@ -69,6 +69,8 @@ export type TimeoutReason =
   | 'no-mds'
   /** The MDS or the monitors cannot be reached. */
   | 'unreachable'
+  /** The monitors refuse the client's key, and the call may need a map or a ticket from them. */
+  | 'refused'
   /** The MDS has not granted the cap for a read or a write. Usually another client does not release its cap. */
   | 'cap'
   /** The MDS has not replied to a request. The request may be waiting for a cap of another client. */

@@ -181,6 +181,7 @@ export async function writeObjects(
       const [name = ''] = pending.values()
       // The oldest op on the object may belong to another write.
       const oldest = diagnoseOps(client.rados, ({ oid }) => oid === name)
+      if (oldest?.reason === 'refused') return { ...oldest, reason: 'refused' }
       const isUnsent = [...pending.keys()].every(controller => unsent.has(controller))
       const why = (oldest !== undefined && isUnsent ? causeBehind(oldest) : oldest)?.hint ?? 'see ceph health detail'
       const hint = `no OSD has acknowledged the write to ${pool.name}/${name} (${why})`

@@ -7,9 +7,11 @@
 */
 import { nextTurn, setTimer } from '@cephwire/internal'
 import { MdsState, mdsStateName } from '@cephwire/maps'
+import { diagnoseRefusal, lacksTicket } from '@cephwire/mon-client/internal'
 import { publishMdsMap } from '../core/tracing.js'
 import { Session } from './session.js'
 import type { MdsInfo, MdsMap } from '@cephwire/maps'
+import type { MonClient } from '@cephwire/mon-client'
 import type { TimeoutCause } from '../core/errors.js'
 import type { SessionEnd, SessionHost, SessionMode } from './session.js'
 
@@ -22,6 +24,7 @@ const RECOVERY_TIMEOUT_MS = 5000
 
 /** The owner of the ranks. */
 export interface RanksHost extends Omit<SessionHost, 'sessionTimeout' | 'requiredFeatures' | 'onLive'> {
+  readonly mon: MonClient
   /** Returns whether a call is in flight or a file is open. */
   isBusy(): boolean
   /** Called when a session has become usable, or the mdsmap has changed. */
@@ -115,6 +118,13 @@ export class Ranks {
 
   /** Returns why a rank cannot reply, or undefined if it is active and connected. */
   diagnose(rank: number): TimeoutCause | undefined {
+    const cause = this.#mdsCauseOf(rank)
+    if (cause === undefined || cause.reason === 'slow') return cause
+    // The client may need a new mdsmap or a ticket, both of which come from the monitors.
+    return diagnoseRefusal(this.#host.mon) ?? cause
+  }
+
+  #mdsCauseOf(rank: number): TimeoutCause | undefined {
     const daemon = this.#daemonOf(rank)
     const subject = `rank ${rank} of the file system ${this.map.fsName}`
     if (daemon === undefined) return { reason: 'no-mds', hint: `no MDS is active for ${subject}` }
@@ -139,6 +149,9 @@ export class Ranks {
         reason: 'slow',
         hint: `mds.${daemon.name} has not opened the session: check the OSDs of the metadata pool`
       }
+    }
+    if (session?.fault !== undefined && lacksTicket(this.#host.mon, 'Mds')) {
+      return { reason: 'unreachable', hint: `the monitors have not issued a ticket for mds.${daemon.name}`, cause }
     }
     return { reason: 'unreachable', hint: `mds.${daemon.name}, ${subject}, cannot be reached: ${fault}`, cause }
   }

@@ -250,6 +250,8 @@ class ScriptedOsds {
     ])
   }
   readonly mon = {
+    state: 'have_session',
+    lacksTicket: () => false,
     statfs: () => Promise.resolve({ kb: 8, kbAvail: 4 }),
     watch: { osdmap: () => [{ map: this.osdmap }] }
   }

@@ -48,6 +48,11 @@ export interface TimeoutCause {
   readonly cause?: Error
 }
 
+/** The cause of a wait while the monitors reject the client's key. */
+export interface Refusal extends TimeoutCause {
+  readonly reason: 'refused'
+}
+
 /** Diagnoses why a request has received no reply. */
 export interface TimeoutExplainer {
   /** Starts collecting evidence. Called shortly before a request's deadline. */
@@ -85,9 +90,7 @@ function explainHunt(
   const other = attempts.find(({ error }) => error instanceof FsidMismatchError)
   if (other !== undefined) return { reason: 'wrong-fsid', hint: `${other.addr}: ${(other.error as Error).message}` }
   const refusal = refusalOf(attempts)
-  if (refusal !== undefined) {
-    return { reason: 'refused', hint: `${refusal.addr}: ${refusal.error.message}`, cause: refusal.error }
-  }
+  if (refusal !== undefined) return refusal
   const noQuorum = explainStatus(pingResult?.status)
   if (noQuorum !== undefined) return noQuorum
   const cut = attempts.findLast(({ error }) => error instanceof MonSessionError && isHalfAuthenticated(error.phase))
@@ -108,10 +111,12 @@ function explainHunt(
     : { reason: 'no-session', hint: `no monitor accepts a session${why}` }
 }
 
-/** Finds a monitor that rejected the client's key in the latest connection attempt to that monitor. */
-function refusalOf(attempts: readonly MonHuntAttempt[]): { readonly addr: string; readonly error: Error } | undefined {
+/** Returns the refusal of a monitor that rejected the client's key in the latest connection attempt to that monitor. */
+export function refusalOf(attempts: readonly MonHuntAttempt[]): Refusal | undefined {
   const last = new Map(attempts.map(({ addr, error }) => [addr, error]))
-  for (const [addr, error] of last) if (isAuthRejection(error)) return { addr, error }
+  for (const [addr, error] of last) {
+    if (isAuthRejection(error)) return { reason: 'refused', hint: `${addr}: ${error.message}`, cause: error }
+  }
   return undefined
 }
 

@@ -104,7 +104,7 @@ const fenced = new WeakSet<MonClient>()
 export class Objecter {
   readonly osdmap: OsdMapTracker
   readonly limits: ThrottleLimits
-  readonly stalls: Stalls = new Stalls()
+  readonly stalls: Stalls
   readonly #mon: MonClient
   readonly #throttle: Throttle
   /** Throttle of the reads from full pools, whose blocked writes may hold all the capacity of the other. */
@@ -118,7 +118,7 @@ export class Objecter {
   readonly #blockers = new Map<string, Op>()
   readonly #deadlines = new OpDeadlines<Op>(
     this.#ops,
-    op => this.#fail(op, timeoutError(op)),
+    op => this.#fail(op, timeoutError(op, this.#mon)),
     now => this.stalls.check(this.#ops.values(), now, this.hasReachedOsd)
   )
   readonly #held = new HeldOps(
@@ -138,6 +138,7 @@ export class Objecter {
   constructor(mon: MonClient, limits: ThrottleLimits) {
     this.#mon = mon
     this.limits = limits
+    this.stalls = new Stalls(mon)
     this.#throttle = new Throttle(limits)
     this.#fullPoolThrottle = new Throttle(limits)
     if (fenced.has(mon)) this.#stopped = blocklistedError
@@ -597,7 +598,7 @@ export class Objecter {
 
   /** Diagnoses the oldest op in flight whose object passes the filter. */
   diagnose(filter: (ref: ObjectRef) => boolean): TimeoutCause | undefined {
-    for (const op of this.#ops.values()) if (filter(op.request.ref)) return timeoutCauseOf(op)
+    for (const op of this.#ops.values()) if (filter(op.request.ref)) return timeoutCauseOf(op, this.#mon)
     return undefined
   }
 

@@ -4,11 +4,13 @@ import { copyBuffer, systemClock } from '@cephwire/internal'
 import { NO_SNAP, OsdFlag, OsdOpCode, OsdOpFlag } from '@cephwire/messages/internal/osd-ops'
 import { ConnectionFaultError } from '@cephwire/messenger'
 import { selfFeaturesOf } from '@cephwire/messenger/internal'
+import { diagnoseRefusal, lacksTicket } from '@cephwire/mon-client/internal'
 import { errorForResult, RadosOutcomeUnknownError, RadosTimeoutError, withMayHaveExecuted } from '../errors.js'
 import { EMPTY, inputBytes } from '../steps/step.js'
 import { nextTid } from './ids.js'
 import type { MOSDOpReply } from '@cephwire/messages'
 import type { Connection, OutgoingMessage } from '@cephwire/messenger'
+import type { MonClient } from '@cephwire/mon-client'
 import type { ErrorFactory, ObjectRef, TimeoutCause } from '../errors.js'
 import type { Step } from '../steps.js'
 import type { Timed } from './op-deadlines.js'
@@ -248,8 +250,19 @@ export function bulkCauseOf({ target, session, throttle }: Op): TimeoutCause | u
   return { reason: 'slow', pg: formatPgId(pg), osds: [osd], hint }
 }
 
-/** Diagnoses why an op has not received a reply, for its RadosTimeoutError. */
-export function timeoutCauseOf(op: Op): TimeoutCause {
+/** Diagnoses why an op has not received a reply, for its RadosTimeoutError and for `onStall`. */
+export function timeoutCauseOf(op: Op, mon: MonClient): TimeoutCause {
+  const cause = osdCauseOf(op)
+  if (op.state === 'throttled' || op.session?.isConnected === true) return cause
+  // The op may need a new osdmap or a ticket, both of which come from the monitors.
+  const refusal = diagnoseRefusal(mon)
+  if (refusal !== undefined) return { ...cause, ...refusal }
+  if (op.session === undefined || !lacksTicket(mon, 'Osd')) return cause
+  return { ...cause, hint: `the monitors have not issued a ticket for osd.${op.session.osd}` }
+}
+
+/** Diagnoses an op by the osdmap and by its OSD session alone. */
+export function osdCauseOf(op: Op): TimeoutCause {
   const { state, timeoutCause, target, session, attempts } = op
   if (timeoutCause !== undefined) return timeoutCause
   if (target === undefined || session === undefined) {
@@ -321,8 +334,8 @@ export const isNotify = ({ steps }: Request): boolean => steps.some(({ op }) => 
 export const mayHaveExecuted = ({ request, attempts }: Op): boolean =>
   attempts > 0 && (request.writes || isNotify(request))
 
-export const timeoutError = (op: Op): RadosTimeoutError =>
-  new RadosTimeoutError(op.request.ref, op.request.timeout, timeoutCauseOf(op), mayHaveExecuted(op))
+export const timeoutError = (op: Op, mon: MonClient): RadosTimeoutError =>
+  new RadosTimeoutError(op.request.ref, op.request.timeout, timeoutCauseOf(op, mon), mayHaveExecuted(op))
 
 /**
  * Returns the signal's reason. If that is a RadosError, such as LockLostError, a sent write gets a copy with `mayHaveExecuted`.

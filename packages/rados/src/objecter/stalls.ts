@@ -8,7 +8,8 @@
   A stall also delays the ops that are throttled or held behind the stalled one, so it suspends the default timeouts of all ops
   that have a listener.
 */
-import { bulkCauseOf, timeoutCauseOf } from './op.js'
+import { bulkCauseOf, osdCauseOf, timeoutCauseOf } from './op.js'
+import type { MonClient } from '@cephwire/mon-client'
 import type { TimeoutCause, TimeoutReason } from '../errors.js'
 import type { Op, Request } from './op.js'
 
@@ -23,10 +24,15 @@ export const LATE_REPLY_MS = 20_000
 export class Stalls {
   /** Time at which a listener has last chosen to wait. */
   waitedAt = -Infinity
+  readonly #mon: MonClient
   /** Time since which some op has had a stated cause. */
   #startedAt = Infinity
   /** Time at which a stated cause was last waited for. The ops that it has blocked are not late as soon as it ends. */
   #statedAt = -Infinity
+
+  constructor(mon: MonClient) {
+    this.#mon = mon
+  }
 
   /** Looks for a stall among the ops in flight. Called before each deadline check. */
   check(inFlight: Iterable<Op>, now: number, hasReachedOsd: boolean): void {
@@ -35,7 +41,7 @@ export class Stalls {
     this.#startedAt = stalled === undefined ? Infinity : Math.min(this.#startedAt, now)
     if (
       now - this.#startedAt >= MIN_STALL_MS &&
-      this.report(stalled!.request.onStall!, timeoutCauseOf(stalled!), now)
+      this.report(stalled!.request.onStall!, timeoutCauseOf(stalled!, this.#mon), now)
     ) {
       this.#statedAt = now
     } else if (hasReachedOsd && now - this.#statedAt >= LATE_REPLY_MS) {
@@ -43,7 +49,7 @@ export class Stalls {
       const late = ops.filter(({ since, extension }) => now - since - extension >= LATE_REPLY_MS)
       // A throttled or held op usually waits for an op that has a session, whose cause says more.
       const op = late.find(({ session }) => session !== undefined) ?? late[0]
-      if (op !== undefined) this.report(op.request.onStall!, bulkCauseOf(op) ?? timeoutCauseOf(op), now)
+      if (op !== undefined) this.report(op.request.onStall!, bulkCauseOf(op) ?? timeoutCauseOf(op, this.#mon), now)
     }
     for (const op of ops) op.deadline = Math.max(op.deadline, this.waitedAt + op.request.timeout)
   }
@@ -57,4 +63,4 @@ export class Stalls {
 }
 
 const hasStatedCause = (op: Op): boolean =>
-  (op.state === 'blocked' || op.state === 'backoff') && STATED_CAUSES.includes(timeoutCauseOf(op).reason)
+  (op.state === 'blocked' || op.state === 'backoff') && STATED_CAUSES.includes(osdCauseOf(op).reason)

@@ -2,7 +2,7 @@ import { CephFeature, CodecError, haveFeature } from '@cephwire/codec'
 import { decodeFront, MOSDOp } from '@cephwire/messages'
 import { connect } from '@cephwire/rados'
 import { expect } from 'chai'
-import { outputsOf, timeoutCauseOf } from '../../src/objecter/op.js'
+import { osdCauseOf, outputsOf } from '../../src/objecter/op.js'
 import { useSimulation } from '../support/simulation.js'
 import type { MOSDOpReply } from '@cephwire/messages'
 import type { Connection, Message, OutgoingMessage } from '@cephwire/messenger'
@@ -42,10 +42,10 @@ describe('encodeOp()', () => {
   }
 })
 
-describe('timeoutCauseOf()', () => {
+describe('osdCauseOf()', () => {
   it('the timeout of an op in a backoff names the PG, and the command that says why it is inactive', () => {
     const op = { state: 'backoff', target: { osd: 2, pg: { pool: 4n, seed: 31 } }, session: { isConnected: true } }
-    expect(timeoutCauseOf(op as never).hint).to.match(/^osd\.2 .* PG 4\.1f is probably inactive.*"ceph health detail"$/)
+    expect(osdCauseOf(op as never).hint).to.match(/^osd\.2 .* PG 4\.1f is probably inactive.*"ceph health detail"$/)
   })
 })
 
