@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect } from 'chai'
 import Mocha from 'mocha'
 import { describeWithCeph } from '@cephwire/testing/ceph'
+import { setEnvironment } from '@cephwire/testing/environment'
 import { describeWith, itWith } from '@cephwire/testing/needs'
 import type { SuiteWithNeeds } from '@cephwire/testing/needs'
 
@@ -20,13 +21,13 @@ describe('suites with needs', () => {
     const { suite: root } = new Mocha()
     const context: Partial<Mocha.MochaGlobals> = {}
     root.emit('pre-require', context, 'file', new Mocha())
-    const [{ env }, globals] = [process, { describe, it }]
-    process.env = { PATH: bin, CEPH_RELEASES_DIR: bin }
+    const globals = { describe, it }
+    const restoreEnvironment = setEnvironment({ PATH: bin, CEPH_RELEASES_DIR: bin, CEPHWIRE_RELEASES: undefined })
     Object.assign(globalThis, { describe: context.describe, it: context.it })
     try {
       declare()
     } finally {
-      process.env = env
+      restoreEnvironment()
       Object.assign(globalThis, globals)
     }
     return root.suites[0]!

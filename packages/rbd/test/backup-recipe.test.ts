@@ -1,6 +1,7 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { delimiter } from 'node:path'
 import { rejection } from '@cephwire/testing/async'
+import { setEnvironment } from '@cephwire/testing/environment'
 import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { failOnce } from './support/failures.js'
@@ -20,11 +21,11 @@ describe('The example programs that run every night', function () {
     name: string,
     ...args: readonly string[]
   ): Promise<{ code: unknown; stdout: string; stderr: string }> {
-    const { argv, env } = process
+    const { argv } = process
     const { log, error } = console
     const output = { stdout: '', stderr: '' }
-    const PATH = `${pathOf()}${delimiter}${env['PATH']!}`
-    process.env = { ...env, PATH, CEPH_CONF: await f.cluster.writeConf(pathOf()), KEEP: '2' }
+    const PATH = `${pathOf()}${delimiter}${process.env['PATH']!}`
+    const restoreEnvironment = setEnvironment({ PATH, CEPH_CONF: await f.cluster.writeConf(pathOf()), KEEP: '2' })
     process.argv = ['node', `${name}.mts`, ...args]
     console.log = (line: string) => void (output.stdout += `${line}\n`)
     console.error = (line: string) => void (output.stderr += `${line}\n`)
@@ -33,7 +34,8 @@ describe('The example programs that run every night', function () {
       await import(new URL(`../examples/${name}.ts?${++runs}.ts`, import.meta.url).href)
       return { code: process.exitCode ?? 0, ...output }
     } finally {
-      Object.assign(process, { argv, env, exitCode: undefined })
+      restoreEnvironment()
+      Object.assign(process, { argv, exitCode: undefined })
       Object.assign(console, { log, error })
     }
   }

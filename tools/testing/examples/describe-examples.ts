@@ -1,5 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import { expect } from 'chai'
+import { setEnvironment } from '../environment.js'
 import { printedInBrowser, runsInBrowser } from './browser.js'
 import { documentsOf, packagesOf, programsOf } from './programs.js'
 
@@ -80,19 +81,15 @@ const equals =
 /** Runs a module and returns the values that it logs. */
 async function printed(module: URL, env: Readonly<Record<string, string>>): Promise<unknown[]> {
   const { log, table } = console
-  const before = Object.keys(env).map(name => [name, process.env[name]] as const)
   const values: unknown[] = []
   console.log = (...more: unknown[]) => void values.push(...more)
   console.table = (value: unknown) => void values.push(value)
-  Object.assign(process.env, env)
+  const restoreEnvironment = setEnvironment(env)
   try {
     await import(module.href)
   } finally {
     Object.assign(console, { log, table })
-    for (const [name, value] of before) {
-      if (value === undefined) Reflect.deleteProperty(process.env, name)
-      else process.env[name] = value
-    }
+    restoreEnvironment()
   }
   return values
 }
