@@ -37,7 +37,9 @@ describe('Published packages', function () {
         const packages = publishedPackages(copy)
         await buildPackages(copy, packages)
         const workspaces = packages.map(({ directory }) => `--workspace=${directory}`)
-        const packed = await succeed(copy, 'npm', 'pack', '--dry-run', '--json', '--ignore-scripts', ...workspaces)
+        // The output includes stderr, where npm writes its notices and warnings.
+        const flags = ['--dry-run', '--json', '--ignore-scripts', '--loglevel=error']
+        const packed = await succeed(copy, 'npm', 'pack', ...flags, ...workspaces)
         const each = Object.values(JSON.parse(packed) as Record<string, { name: string; integrity: string }>)
         expect(each).to.have.lengthOf(packages.length)
         return each.map(({ name, integrity }) => `${name} ${integrity}`)

@@ -98,8 +98,9 @@ describeWith('cephwire, packed and installed in an empty folder', ['POSIX'], fun
     const getFsid = (): Promise<ProcessResult> => run('-c', conf, 'fsid')
 
     it('the installed cephwire runs monitor commands against its test monitor', async () => {
-      const expected = { code: 0, stdout: `${fsid}\n`, stderr: '' }
-      expect(await getFsid()).to.deep.equal(expected)
+      const expected = { code: 0, stdout: `${fsid}\n` }
+      expect(await getFsid()).to.deep.equal({ ...expected, stderr: '' })
+      // npx writes its own notices to stderr.
       expect(
         await runToExit(['npx', '--offline', '--no', '--', 'cephwire', '-c', conf, 'fsid'], folder, env)
       ).to.include(expected)
