@@ -34,7 +34,7 @@ jobs:
   ceph:
     name: Lint, types and tests with Ceph
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 75
     # Debian 12 has Ceph Pacific. The newest release runs in a chroot, which mounts /proc and /dev.
     container:
       image: node:20-bookworm
@@ -88,5 +88,5 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 20
-      - run: npm install --offline
+      - run: npm install
       - run: npm start
