@@ -24,6 +24,8 @@ jobs:
           - { os: windows-latest, node: 24 }
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - uses: actions/setup-node@v5
         with:
           node-version: ${{ matrix.node }}
@@ -41,6 +43,8 @@ jobs:
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
 
@@ -53,6 +57,8 @@ jobs:
       options: --init
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - run: tools/testing/ceph/install.sh pacific
       - run: npm run test:runtimes
 
@@ -62,6 +68,8 @@ jobs:
     timeout-minutes: 10
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - uses: actions/setup-node@v5
         with:
           node-version: 24

@@ -36,6 +36,8 @@ jobs:
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: tools/testing/needs/install.sh
       - run: tools/testing/kernel/install.sh 6.1
@@ -56,6 +58,8 @@ jobs:
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: tools/testing/ceph/install.sh pacific
       - run: apt-get install -y --no-install-recommends openssh-server openssh-client iproute2 restic sshfs prometheus
@@ -71,4 +75,6 @@ jobs:
     timeout-minutes: 5
     steps:
       - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
       - run: npm audit
