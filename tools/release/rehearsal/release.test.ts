@@ -146,7 +146,9 @@ describe('a release', function () {
     writeFileSync(path, JSON.stringify(config))
     writeFileSync(join(copy, '.npmrc'), registry.npmrc(join(copy, '.nx/cache/npm')))
     for (const name of THIRD_PARTY) {
-      await succeed(copy, 'npm', 'publish', '--ignore-scripts', join(root, 'node_modules', name))
+      // Given a directory, npm 10 runs its `prepare` script in spite of --ignore-scripts.
+      await succeed(copy, 'tar', '-czf', `${name}.tgz`, '-C', join(root, 'node_modules'), name)
+      await succeed(copy, 'npm', 'publish', `./${name}.tgz`)
     }
     projects = mkdtempSync(join(tmpdir(), 'cephwire-consumers-'))
     consumers = [new Consumer(projects, 'npm', registry), new Consumer(projects, 'pnpm', registry)]
