@@ -154,6 +154,9 @@ describe('a release', function () {
     consumers = [new Consumer(projects, 'npm', registry), new Consumer(projects, 'pnpm', registry)]
     await git('init', '--quiet', '--initial-branch=main')
     await commitAll()
+    await git('init', '--quiet', '--bare', join(projects, 'origin.git'))
+    await git('remote', 'add', 'origin', join(projects, 'origin.git'))
+    await git('push', '--quiet', '--set-upstream', 'origin', 'main')
   })
 
   after(async () => {
@@ -162,16 +165,21 @@ describe('a release', function () {
     rmSync(copy, { recursive: true, force: true })
   })
 
-  it('the first release, made as CONTRIBUTING.md describes, tags and publishes every package', async () => {
+  it('the first release, made as CONTRIBUTING.md describes, publishes every package and pushes its tag', async () => {
     const guide = readFileSync(join(copy, 'CONTRIBUTING.md'), 'utf8')
-    const [build, ...commands] = /^```sh\n([^`]*--first-release)\n```/m.exec(guide)![1]!.split('\n')
+    const [build, ...commands] = /^### The first release$.*?^```sh\n(.*?)\n```/ms.exec(guide)![1]!.split('\n')
     // before() has built the packages.
     expect(build).to.equal('npm run build')
     for (const command of commands) await succeed(copy, 'sh', '-c', command)
     expect(published()).to.deep.equal(versions())
     const tags = Object.entries(versions()).map(([name, [version]]) => `${name}@${version}`)
-    expect((await git('tag')).trim().split('\n')).to.have.members(tags)
+    expect((await git('-C', join(projects, 'origin.git'), 'tag')).trim().split('\n')).to.have.members(tags)
     await expectConsumersWork()
+  })
+
+  it('the publishing command of the Publish workflow succeeds if every version is in the registry already', async () => {
+    await runNx('release', 'publish')
+    expect(published()).to.deep.equal(versions())
   })
 
   it('a program works if each package has its own copies of the dependencies that are not peers', async () => {
