@@ -23,6 +23,10 @@ describe('the order of std::map and std::set', () => {
     expect([...strings].sort()).to.not.deep.equal(byBytes)
   })
 
+  it('compareUtf8() sorts a lone surrogate that stands for no byte, and leaves its rejection to the encoder', () => {
+    expect(['\udd00', '\udc7f', 'a'].sort(compareUtf8)).to.deep.equal(['a', '\udc7f', '\udd00'])
+  })
+
   it('sortedByKey() returns a sorted copy without modifying its input', () => {
     const map = new Map(strings.map((word, i) => [word, i]))
     const before = [...map.keys()]

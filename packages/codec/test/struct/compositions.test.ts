@@ -1,5 +1,6 @@
 import { CodecError, decode, encode, explain, fromHex, toHex } from '@cephwire/codec'
 import * as t from '@cephwire/codec/struct'
+import { thrown } from '@cephwire/testing/async'
 import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
@@ -220,6 +221,18 @@ describe('compositions of wire types', () => {
 
   it('input that the reader of convert() refuses is a CodecError that names the field', () => {
     expect(() => decode(t.record({ settings: json }), fromHex('01000000 7b'))).to.throw(CodecError, '(settings)')
+  })
+
+  it('the writer of convert() may throw a CodecError, and any other error becomes the cause of a CodecError', () => {
+    const encodingError = (error: Error): CodecError => {
+      const type = t.convert(t.u8, Number, () => {
+        throw error
+      })
+      return thrown(() => encode(type, 1), CodecError)
+    }
+    expect(encodingError(new CodecError('The value is odd')).message).to.include('The value is odd')
+    const cause = new RangeError('The value is odd')
+    expect(encodingError(cause)).to.include({ cause })
   })
 
   it('a convert() without a default is accepted by since() if a default is given', () => {
