@@ -273,7 +273,7 @@ function noMonitorsAdvice(values: ConfigValues, conf: CephConf | undefined, trie
   // An empty value, as from an unset shell variable, hides that of ceph.conf.
   const monHost = values.expanded('mon_host')
   if (monHost?.value === '')
-    return `The value of mon_host is empty (${monHost.source}): list the monitors there, or remove it`
+    return `The value of mon_host is empty (${monHost.source}): remove that setting, or give the addresses with the option monHost`
   const add = 'mon_host = ADDRESS[,ADDRESS…]'
   if (conf !== undefined) return `${conf.file} lists no monitors: add "${add}" to its [global] section`
   const files = tried.length === 0 ? '' : ` (looked for ${tried.join(', ')})`
