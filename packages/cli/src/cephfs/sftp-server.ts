@@ -19,8 +19,8 @@ export async function sftpServer({ fs, flags, io, op, stopWaiting }: CephfsConte
     if (message !== lastMessage) printStderr(io, escapeLine(`cephfs: ${message}`)).catch(() => undefined)
     lastMessage = message
   }
-  // A request that outlasts its client must not be executed minutes later, over the changes of the next client. It is not aborted,
-  // since a client that has only closed stdin still reads the replies.
+  // A request that outlasts its client would be executed at the end of a stall, over the changes of the next client. It is left to
+  // its timeout and not aborted, since a client that has only closed stdin still reads the replies.
   const stream = stdioOf(io, stopWaiting).once('close', stopWaiting)
   await serveSftp(fs, stream, { ...op, readOnly: flags.readOnly, privileged: flags.privileged, onError })
 }

@@ -189,8 +189,8 @@ export async function writeObjects(
       return (isHeld ? client.ranks.diagnose(ref.session.rank) : undefined) ?? { reason: 'osd', hint }
     })
   } finally {
-    // An op that waits for an OSD would block other clients of the file, and the close of the session.
-    // An op that was sent goes on with a copy of its data, and so does the rest of an append.
+    // An unsent op is dropped: while it waits for an OSD, it would block other clients of the file and the close of the session.
+    // An op that was sent goes on with a copy of its data. So does the rest of an append, which would otherwise leave half a line.
     if (isOrderedAppend && end !== position + data.length) data = copyBuffer(data)
     for (const controller of pending.keys()) controller.abort()
   }
