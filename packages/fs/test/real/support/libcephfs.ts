@@ -37,6 +37,10 @@ def read(fd, offset, length):
     data = fs.read(fd, offset, length)
     return fs.read(fd, 0, 1 << 23)[offset:offset + length] if 0 < len(data) < length and not any(data) else data
 
+def read_all(fd, offset=0):
+    data = fs.read(fd, offset, 1 << 23)
+    return data + read_all(fd, offset + len(data)) if len(data) == 1 << 23 else data
+
 def names(path):
     directory = fs.opendir(path)
     entries = [entry.d_name.decode() for entry in iter(lambda: fs.readdir(directory), None)]
@@ -56,7 +60,7 @@ methods = {
     'fsize': lambda handle: fs.fstat(handles[handle]).st_size,
     'size': lambda path: fs.stat(path).st_size,
     'truncate': lambda path, size: fs.truncate(path, size),
-    'readFile': lambda path: opened(path, os.O_RDONLY, lambda fd: fs.read(fd, 0, 1 << 23)),
+    'readFile': lambda path: opened(path, os.O_RDONLY, read_all),
     'writeFile': lambda path, data: opened(path, os.O_WRONLY | os.O_CREAT, lambda fd: replace(fd, data)),
     'rename': lambda old, new: fs.rename(old, new),
     'unlink': lambda path: fs.unlink(path),
