@@ -7,7 +7,7 @@
 import { isError } from '@cephwire/codec/internal'
 import { Channel, EndOfStream } from '@cephwire/internal'
 import { clientOf } from '../cephfs.js'
-import { CephFsClosedError, EvictedError, hasCode } from '../core/errors.js'
+import { CephFsClosedError, CephFsTimeoutError, EvictedError, hasCode } from '../core/errors.js'
 import { Handles } from './handles.js'
 import { RequestOrder } from './order.js'
 import {
@@ -59,6 +59,9 @@ export class SftpSession {
   /** Resolves when all requests so far have completed, and their replies are queued. */
   #replied: Promise<unknown> = Promise.resolve()
   #inFlight = 0
+  #hasInputEnded = false
+  /** Whether a request has timed out after the end of the input. The queued requests are then refused. */
+  #hasGivenUp = false
   #wake: (() => void) | undefined
   #failure: { readonly error: unknown } | undefined
 
@@ -84,6 +87,7 @@ export class SftpSession {
     } catch (error) {
       if (!(error instanceof EndOfStream)) this.fail(error)
     }
+    this.#hasInputEnded = true
     await this.#replied
     await this.#context.handles.closeAll().catch((error: unknown) => this.fail(error))
     let hasEnded = false
@@ -153,10 +157,15 @@ export class SftpSession {
     }
     return this.#order.run(job.claims, async () => {
       // The client of a request that has waited may be gone, and a new session may have changed the files since.
-      if (this.#init.stream.destroyed && type !== PacketType.Close)
+      if ((this.#init.stream.destroyed || this.#hasGivenUp) && type !== PacketType.Close)
         throw new Refusal(Status.Failure, 'The session has ended')
       for (const { resource, writes } of job.claims) if (writes) this.#context.handles.invalidate(resource)
-      return (await job.run()) ?? OK
+      try {
+        return (await job.run()) ?? OK
+      } catch (error) {
+        this.#hasGivenUp ||= this.#hasInputEnded && error instanceof CephFsTimeoutError
+        throw error
+      }
     })
   }
 

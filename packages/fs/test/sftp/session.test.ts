@@ -170,6 +170,28 @@ describe('serveSftp() with a scripted cluster', () => {
     expect(replies.map(({ value }) => value)).to.deep.equal(['failure', 'failure'])
   })
 
+  for (const [input, outcome, status] of [
+    ['has ended', 'refused', 'failure'],
+    ['is open', 'executed', 'ok']
+  ]) {
+    it(`if an SFTP request times out while the input ${input}, the request that is queued behind it is ${outcome}`, async () => {
+      const { client, scene, handle } = await begin()
+      scene.mds.autoReply.requests = false
+      const replies = [
+        client.status('remove', '/file'),
+        client.status('remove', '/file'),
+        client.status('close', handle)
+      ]
+      if (input === 'has ended') client.output.end()
+      await settle(scene)
+      const sent = scene.mds.requests.length
+      scene.mds.autoReply.requests = true
+      await scene.settle(30_000)
+      expect(await Promise.all(replies)).to.deep.equal(['failure', status, 'ok'])
+      expect(scene.mds.requests.length > sent).to.equal(outcome === 'executed')
+    })
+  }
+
   it('an SFTP session has a limited number of handles, and a closed one makes room', async () => {
     const { client, handle } = await begin()
     const opened = await Promise.all(Array.from({ length: MAX_HANDLES }, () => client.status('opendir', '/')))
