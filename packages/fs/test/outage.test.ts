@@ -223,8 +223,8 @@ describe('a client that is cut off or paused', () => {
       scene.mds.autoReply.requests = false
       scene.mds.lastError = new Error('The peer closed the connection')
       const [ofOsd, ofMds] = await time.run(Promise.all([rejection(pool.stat('a')), rejection(scene.fs.stat('/file'))]))
-      expect(ofOsd).to.include({ reason: 'unreachable', hint: 'the monitors have not issued a ticket for osd.0' })
-      expect(ofMds).to.include({ reason: 'unreachable', hint: 'the monitors have not issued a ticket for mds.1' })
+      expect(ofOsd).to.include({ reason: 'unreachable', hint: 'the client has no ticket for osd.0' })
+      expect(ofMds).to.include({ reason: 'unreachable', hint: 'the client has no ticket for mds.1' })
     })
   })
 
