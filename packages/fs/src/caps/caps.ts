@@ -22,7 +22,9 @@ export class Caps {
   readonly #refs = new Map<Session, Map<OpenFile, number>>()
   #onRefsReleased: (() => void)[] = []
 
-  constructor(host: Pick<OpenFileHost, 'clock' | 'caller' | 'reopen' | 'getRealms' | 'diagnose' | 'hasRank'>) {
+  constructor(
+    host: Pick<OpenFileHost, 'clock' | 'caller' | 'reopen' | 'getRealms' | 'diagnose' | 'diagnoseDegraded' | 'hasRank'>
+  ) {
     this.#fileHost = {
       ...host,
       epochBarrier: () => this.epochBarrier,

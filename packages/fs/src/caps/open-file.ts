@@ -36,6 +36,7 @@ export interface OpenFileHost extends CapReporterHost {
   /** Requests an inode and its snap realms from a rank. The reply reaches the file through `takeReply()`. */
   getRealms(ino: bigint, rank: number): Promise<unknown>
   diagnose(rank: number): TimeoutCause | undefined
+  diagnoseDegraded(): TimeoutCause | undefined
   /** Returns whether the file system still has a rank. */
   hasRank(rank: number): boolean
   /** Counts a cap reference that is taken (1) or released (-1). */
@@ -207,7 +208,8 @@ export class OpenFile {
     const suspect = 'another client may not be giving its cap back (see ceph health detail)'
     // An MDS of Ceph 16 ignores the request for a larger max size if the key does not allow the write.
     const key = purpose === 'write' && this.#may(Cap.FileWr) ? ', or a key with uid= may not write the file' : ''
-    return { reason: 'cap', hint: `${name} has not granted the cap to ${purpose} the file: ${suspect}${key}` }
+    const hint = `${name} has not granted the cap to ${purpose} the file: ${suspect}${key}`
+    return this.#host.diagnoseDegraded() ?? { reason: 'cap', hint }
   }
 
   #takeRef(kind: 'reads' | 'writes', onStored?: (end: number) => void): CapRef {

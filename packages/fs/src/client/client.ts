@@ -155,6 +155,7 @@ export class Client {
         request(MdsOp.Open, ino, encode(openArgs, { ...openArgs.zero, flags: accessFlags(access) })),
       getRealms: (ino, rank) => request(MdsOp.Getattr, ino, encode(getattrArgs, { mask: 0 }), rank),
       diagnose: rank => this.ranks.diagnose(this.ranks.existing(rank)),
+      diagnoseDegraded: () => this.ranks.diagnoseDegraded(),
       hasRank: rank => this.ranks.map.in.has(rank)
     })
     const metadata = { hostname: hostname(), entity_id: entityId, pid: `${process.pid}`, ceph_version: 'cephwire' }

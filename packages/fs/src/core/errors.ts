@@ -65,7 +65,7 @@ export class CephFsError extends CephError {
 
 /** Reason why a call timed out. */
 export type TimeoutReason =
-  /** No MDS is active for the rank that the call needs. */
+  /** No MDS is active for the call's rank, or for another rank that the call may need. */
   | 'no-mds'
   /** The MDS or the monitors cannot be reached. */
   | 'unreachable'
