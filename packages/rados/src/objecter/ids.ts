@@ -7,8 +7,18 @@
 */
 const COUNTERS = Symbol.for('cephwire.rados.ids')
 
+/**
+ * Returns the Unix time in microseconds, which is above the tids of earlier processes. Monitors that were restored from a backup
+ * hand out the global_ids of those processes again.
+ */
+function initialTid(): bigint {
+  const now = Date.now()
+  // The fake clock of a test may be set to a fraction of a millisecond, or to a time before 1970.
+  return now > 0 ? BigInt(Math.floor(now)) * 1000n : 0n
+}
+
 const shared = globalThis as unknown as Record<symbol, { tid: bigint; cookie: bigint } | undefined>
-shared[COUNTERS] ??= { tid: 0n, cookie: 0n }
+shared[COUNTERS] ??= { tid: initialTid(), cookie: 0n }
 const last = shared[COUNTERS]
 
 /** Returns the next transaction ID (tid). Tids increase monotonically within the process. */

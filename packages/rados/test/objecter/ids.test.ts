@@ -3,9 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describeWith } from '@cephwire/testing/needs'
+import { installFakeTimers } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { useFixture } from '../support/fixture.js'
 import type * as RadosModule from '@cephwire/rados'
+import type * as Ids from '../../src/objecter/ids.js'
 
 describeWith('Two installed copies of the package', ['symbolic links'], () => {
   const { open, stored } = useFixture()
@@ -29,5 +31,39 @@ describeWith('Two installed copies of the package', ['symbolic links'], () => {
       await (await rados.openPool('data')).writeFull('a', name).finally(() => rados.close())
       expect(await stored('a')).to.equal(name)
     }
+  })
+})
+
+describe('The first tid of a process', () => {
+  const COUNTERS = Symbol.for('cephwire.rados.ids')
+  let directory: string
+
+  before(async () => {
+    directory = await mkdtemp(join(tmpdir(), 'cephwire-ids-'))
+  })
+  after(() => rm(directory, { recursive: true }))
+
+  /** Loads the module as a process does that starts at a Unix time in milliseconds, and returns its first tid. */
+  async function firstTidAt(now: number): Promise<bigint> {
+    const copy = join(directory, `ids${now}.ts`)
+    await cp(new URL('../../src/objecter/ids.ts', import.meta.url), copy)
+    const counters: unknown = Reflect.get(globalThis, COUNTERS)
+    Reflect.deleteProperty(globalThis, COUNTERS)
+    const clock = installFakeTimers({ toFake: ['Date'], now })
+    try {
+      return ((await import(pathToFileURL(copy).href)) as typeof Ids).nextTid()
+    } finally {
+      clock.uninstall()
+      Reflect.set(globalThis, COUNTERS, counters)
+    }
+  }
+
+  it('a process that starts a second later begins a million tids higher, so a repeated global_id makes no duplicates', async () => {
+    const now = Date.UTC(2030, 0)
+    expect((await firstTidAt(now + 1000)) - (await firstTidAt(now))).to.equal(1_000_000n)
+  })
+
+  it('tids are positive under a fake clock at 0, before 1970, or at a fraction of a millisecond', async () => {
+    for (const now of [0, -5000, 0.5]) expect(await firstTidAt(now)).to.equal(1n)
   })
 })
