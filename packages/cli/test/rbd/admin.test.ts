@@ -177,6 +177,11 @@ describe('cephwire rbd: arguments, errors and administration', () => {
     expect(await script(`lock rm locked ${id} ${locker}`, 'lock ls locked')).to.equal('')
   })
 
+  it('`rbd lock ls` lists a lock whose id is not UTF-8', async () => {
+    const listed = await script('create latin -s 1', 'lock add latin J\udcf6rg', 'lock ls latin --format json')
+    expect(listed).to.include('"id":"J\\udcf6rg"')
+  })
+
   it('`rbd watch` prints notifications until the user presses Enter', async () => {
     await script('create watched -s 1 --image-feature layering')
     const io = { ...fakeIo(), stdin: new PassThrough() }

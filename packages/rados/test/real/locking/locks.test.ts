@@ -43,6 +43,19 @@ for (const release of releasesUnderTest()) {
       expect(await one.listLocks('job')).to.deep.equal(['worker'])
     })
 
+    it('a lock whose name, cookie, tag and description are not UTF-8 is listed as by `rados lock`, and can be broken', async () => {
+      const latin1 = 'J\udcf6rg'
+      const lock = await one.lock('bytes', latin1, { shared: true, cookie: latin1, tag: latin1, description: latin1 })
+      lock.abandon()
+      const { stdout } = await cluster.rados(['-p', 'data', 'lock', 'list', 'bytes'])
+      expect(stdout.toString('latin1')).to.include('"Jörg"')
+      expect(await two.listLocks('bytes')).to.deep.equal([latin1])
+      const { tag, lockers } = await two.listLockers('bytes', latin1)
+      expect({ tag, ...lockers[0] }).to.include({ tag: latin1, cookie: latin1, description: latin1 })
+      await two.breakLock('bytes', latin1, lockers[0]!)
+      expect((await two.listLockers('bytes', latin1)).lockers).to.deep.equal([])
+    })
+
     it('a shared lock is held by several clients with the same tag, and excludes other lockers', async () => {
       const options = { shared: true, tag: 'readers' }
       const locks = await Promise.all([one, two].map(pool => pool.lock('book', 'page', options)))

@@ -14,7 +14,7 @@ import {
   utimeToMillis
 } from '@cephwire/codec'
 import { compareUtf8 } from '@cephwire/codec/internal'
-import { list, record, string, u8, versioned } from '@cephwire/codec/struct'
+import { byteString, list, record, u8, versioned } from '@cephwire/codec/struct'
 import { toBuffer } from '@cephwire/internal'
 import { fail } from '../../errors.js'
 import { creator, noInput, reader, writer } from './class-method.js'
@@ -29,29 +29,29 @@ const XATTR_PREFIX = 'lock.'
 const V1 = { v: 1, compat: 1 } as const
 
 /** Codec for `locker_id_t`: the client and cookie that identify a lock holder. */
-const lockerId = versioned(V1, { locker: entityNameCodec, cookie: string })
+const lockerId = versioned(V1, { locker: entityNameCodec, cookie: byteString })
 type LockerId = Value<typeof lockerId>
 
 /** Codec for `locker_info_t`. An expiration of zero means that the lock does not expire. */
-const lockerInfo = versioned(V1, { expiration: utimeCodec, addr: entityAddrCodec, description: string })
+const lockerInfo = versioned(V1, { expiration: utimeCodec, addr: entityAddrCodec, description: byteString })
 
 /** Codec for `lock_info_t` and `cls_lock_get_info_reply`, which have the same layout. */
-const lockInfo = versioned(V1, { lockers: list(record({ id: lockerId, info: lockerInfo })), type: u8, tag: string })
+const lockInfo = versioned(V1, { lockers: list(record({ id: lockerId, info: lockerInfo })), type: u8, tag: byteString })
 type LockInfo = Value<typeof lockInfo>
 
 /** Input of `lock.lock` (`cls_lock_lock_op`). */
 const lockOp = versioned(V1, {
-  name: string,
+  name: byteString,
   type: u8,
-  cookie: string,
-  tag: string,
-  description: string,
+  cookie: byteString,
+  tag: byteString,
+  description: byteString,
   duration: utimeCodec,
   flags: u8
 })
 
 /** Input fields of `lock.assert_locked` (`cls_lock_assert_op`). */
-const assertFields = { name: string, type: u8, cookie: string, tag: string }
+const assertFields = { name: byteString, type: u8, cookie: byteString, tag: byteString }
 const assertOp = versioned(V1, assertFields)
 
 const isSameLocker = (a: LockerId, b: LockerId): boolean =>
@@ -124,14 +124,14 @@ function assertLocked(object: ClassObject, { name, type, cookie, tag }: Value<ty
 
 export const lockMethods = {
   lock: creator(lockOp, acquire),
-  unlock: writer(versioned(V1, { name: string, cookie: string }), (object, { name, cookie }) => {
+  unlock: writer(versioned(V1, { name: byteString, cookie: byteString }), (object, { name, cookie }) => {
     release(object, name, callerId(object, cookie))
   }),
-  break_lock: writer(versioned(V1, { name: string, locker: entityNameCodec, cookie: string }), (object, op) => {
+  break_lock: writer(versioned(V1, { name: byteString, locker: entityNameCodec, cookie: byteString }), (object, op) => {
     release(object, op.name, op)
   }),
   assert_locked: writer(assertOp, assertLocked),
-  set_cookie: writer(versioned(V1, { ...assertFields, newCookie: string }), (object, op) => {
+  set_cookie: writer(versioned(V1, { ...assertFields, newCookie: byteString }), (object, op) => {
     assertLocked(object, op)
     const lock = readLock(object, op.name)
     const oldId = callerId(object, op.cookie)
@@ -140,8 +140,8 @@ export const lockMethods = {
     const lockers = lock.lockers.map(locker => (isSameLocker(locker.id, oldId) ? { ...locker, id } : locker))
     writeLock(object, op.name, { ...lock, lockers })
   }),
-  get_info: reader(versioned(V1, { name: string }), lockInfo, (object, { name }) => readLock(object, name)),
-  list_locks: reader(noInput, versioned(V1, { locks: list(string) }), ({ content }) => {
+  get_info: reader(versioned(V1, { name: byteString }), lockInfo, (object, { name }) => readLock(object, name)),
+  list_locks: reader(noInput, versioned(V1, { locks: list(byteString) }), ({ content }) => {
     const names = [...content!.xattrs.keys()].filter(name => name.startsWith(XATTR_PREFIX))
     return { locks: names.map(name => name.slice(XATTR_PREFIX.length)).sort(compareUtf8) }
   })
