@@ -8,7 +8,7 @@
   The parser works on bytes, because a key that has been copied into a string cannot be zeroed.
 */
 import { inspect } from 'node:util'
-import { CodecError, formatAuthEntity, parseAuthEntity } from '@cephwire/codec'
+import { CodecError, formatAuthEntity, parseAuthEntity, parseEntityType } from '@cephwire/codec'
 import { concatBytes, redactKeys } from '@cephwire/codec/internal'
 import { checkOptions } from '@cephwire/internal'
 import { KeyringError } from './errors.js'
@@ -39,7 +39,7 @@ const BARE_KEY_MESSAGE = 'Expected a keyring but found a bare key: pass this pat
 /** A parsed keyring, as written by `ceph-authtool`: the keys and caps of a set of entities. */
 export class Keyring {
   readonly file: string | undefined
-  /** Non-fatal problems found while parsing, such as duplicate sections. */
+  /** Non-fatal problems found while parsing, such as duplicate or skipped sections. They never contain a key. */
   readonly warnings: readonly string[]
   readonly #sections: ReadonlyMap<string, Section>
 
@@ -51,6 +51,7 @@ export class Keyring {
 
   /**
    * Parses a keyring. Pass a Uint8Array to keep the keys out of strings; the caller is responsible for zeroing it.
+   * A section whose id `parseAuthEntity()` refuses, such as `[client.John Doe]`, is skipped and reported in `warnings`.
    *
    * @param options a number is ignored, so that `texts.map(Keyring.parse)` works
    * @throws KeyringError with the file and line. The error never quotes the keyring's content
@@ -96,6 +97,11 @@ export class Keyring {
         continue
       }
       const entity = entityOf(text, location)
+      if (entity === undefined) {
+        warnings.push(`The [section] on line ${line} is skipped: its name is not a supported entity name`)
+        current = 'skipped'
+        continue
+      }
       const known = sections.get(formatAuthEntity(entity))
       if (known !== undefined) {
         warnings.push(
@@ -117,7 +123,8 @@ export class Keyring {
   /**
    * Returns the key of an entity.
    *
-   * @throws KeyringError if the keyring has no key for the entity. The message lists the entities that have keys
+   * @throws KeyringError if the keyring has no key for the entity. The message lists the entities that have keys, and
+   *   the warnings
    */
   require(entity: AuthEntity): CryptoKey {
     const key = this.get(entity)
@@ -125,7 +132,9 @@ export class Keyring {
     const name = formatAuthEntity(entity)
     const others = this.entities().filter(other => this.get(other) !== undefined)
     const found = others.length === 0 ? 'no keys at all' : others.slice(0, 8).map(formatAuthEntity).join(', ')
-    throw new KeyringError(`No key for ${name} in the keyring; found: ${found}`, {
+    // A skipped section may be the entity's, with a typing error in its name.
+    const sentences = [`No key for ${name} in the keyring; found: ${found}`, ...this.warnings.slice(0, 8)]
+    throw new KeyringError(sentences.join('. '), {
       file: this.file,
       line: this.#sections.get(name)?.line,
       missingEntity: name
@@ -175,13 +184,16 @@ function readEntry(section: Section, name: Uint8Array, value: Uint8Array, locati
     throw new KeyringError('Unknown entry: expected key or caps', location)
 }
 
-function entityOf(name: string, location: EntryLocation): AuthEntity {
+/** Returns the entity of a section, or undefined for a name that only Ceph accepts. Ceph takes any id after a known type. */
+function entityOf(name: string, location: EntryLocation): AuthEntity | undefined {
   try {
     return parseAuthEntity(name)
   } catch (cause) {
+    if (!(cause instanceof CodecError)) throw cause
+    const dot = name.indexOf('.')
+    if (dot >= 0 && parseEntityType(name.slice(0, dot)) !== undefined) return undefined
     // Omit the name and the cause, because the brackets may contain a misplaced key.
-    if (cause instanceof CodecError) throw new KeyringError('The [section] name is not a valid entity name', location)
-    throw cause
+    throw new KeyringError('The [section] name is not a valid entity name', location)
   }
 }
 

@@ -93,6 +93,24 @@ describe('Keyring.parse()', () => {
     expect(keyring.warnings).to.deep.equal(['[client.admin] on line 3 overrides the one on line 1'])
   })
 
+  it('Keyring.parse() skips a section whose name only Ceph accepts, with a warning that does not quote the name', () => {
+    for (const name of ['client.John Doe', 'client.', 'mgr.my host', `mds.${'a'.repeat(256)}`, `client.x ${OTHER}`]) {
+      const keyring = Keyring.parse(`${section(`key = ${KEY}`)}\n[${name}]\nkey = ${OTHER}\n[osd.0]\nkey = ${OTHER}`)
+      expect(keyring.entities()).to.deep.equal([admin, parseAuthEntity('osd.0')])
+      expect(keyring.require(admin).toBase64()).to.equal(KEY)
+      expect(keyring.warnings).to.deep.equal([
+        'The [section] on line 3 is skipped: its name is not a supported entity name'
+      ])
+    }
+  })
+
+  it('the error for a missing key gives the line of a section that was skipped for a mistyped name', () => {
+    expect(() => Keyring.parse(`[client. admin]\nkey = ${KEY}`).require(admin)).to.throw(
+      KeyringError,
+      'line 1 is skipped'
+    )
+  })
+
   it("Keyring.parse() does not modify the caller's buffer", () => {
     const bytes = new TextEncoder().encode(section(`key = ${KEY}`))
     const before = bytes.slice()
@@ -148,6 +166,7 @@ describe('Keyring.parse()', () => {
     ['a bare key in a section', section(KEY), 2, 'Unknown entry: expected key or caps'],
     ['an unpadded bare key in a section', section(KEY.replaceAll('=', '')), 2, 'Expected a [section] or NAME = VALUE'],
     ['a key as the section name', `[${KEY}]`, 1, 'The [section] name is not a valid entity name'],
+    ['a section of an unknown type', '[clint.admin]', 1, 'The [section] name is not a valid entity name'],
     ['an unterminated section header', `# x\n[client.admin\nkey = ${KEY}`, 2, 'Section without a closing ]'],
     ['text after a section header', '[client.admin] x', 1, 'Unexpected text after the closing ]'],
     ['an unterminated quote', section(`key = "${KEY}`), 2, 'Value without a closing quote'],

@@ -207,7 +207,7 @@ const importKeyring: CommandHandler = context => {
   for (const entity of keyring.entities()) {
     context.cluster.auth.set(entity, { key: keyring.require(entity), caps: keyring.caps(entity) })
   }
-  return { status: 'imported keyring' }
+  return { status: ['imported keyring', ...keyring.warnings].join('\n') }
 }
 
 const setCaps: CommandHandler = context => {
