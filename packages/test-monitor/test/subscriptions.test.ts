@@ -195,6 +195,19 @@ describe('A monitor', () => {
       expect(last).to.equal('HEALTH_WARN')
     })
 
+    it('a repeated mgrdigest subscription waits for the period, unless it starts at 0', async () => {
+      await client.close()
+      await cluster.destroy()
+      cluster = await createTestMonitor({ digestPeriod: 3_600_000 })
+      client = await TestClient.connect(cluster)
+      const digests = []
+      for (const start of [0, 1, 0]) {
+        client.subscribe({ mgrdigest: start })
+        digests.push((await settled()).filter(type => type === MMgrDigest.type).length)
+      }
+      expect(digests).to.deep.equal([1, 0, 1])
+    })
+
     it('subscriptions to unknown names or to the mdsmap of a missing file system get no reply', async () => {
       client.subscribe({ mdsmap: 0, 'mdsmap.1': 0, nonsense: 0, osd_pg_creates: 0, NVMeofGw: 0 })
       expect(await settled()).to.deep.equal([])

@@ -89,6 +89,6 @@ export const mgrService: Service = {
     mapSubscription('mgrmap', 'mgrmap', 'mon', session => {
       session.send(MMgrMap, { map: session.monitor.cluster.state.mgrmap.bytesFor(session.features) })
     }),
-    { names: ['mgrdigest'], topic: 'health', service: 'mon', check: checkMgrDigest }
+    { names: ['mgrdigest'], topic: 'health', service: 'mon', periodic: true, check: checkMgrDigest }
   ]
 }

@@ -70,6 +70,8 @@ export interface SubscriptionKind {
   readonly service: string | undefined
   /** Whether a new subscription of this kind replaces the session's previous one. */
   readonly exclusive?: boolean | undefined
+  /** @internal Whether a timer sends the updates. A repeated subscription then waits for it, unless it starts at 0 (MgrMonitor::check_sub). */
+  readonly periodic?: boolean | undefined
   readonly check: CheckSub
 }
 
@@ -108,8 +110,9 @@ export class Subscriptions {
     if (!isPublic && !ownCapsSuffice && !this.#session.isCapable('mon', 'r')) return
     if (kind?.exclusive === true) for (const other of kind.names) if (other !== name) this.#subs.delete(other)
     const sub = { name, onetime, next: start }
+    const awaitsTimer = kind?.periodic === true && start > 0n && this.has(name)
     this.#subs.set(name, sub)
-    if (kind !== undefined) this.#check(kind, sub)
+    if (kind !== undefined && !awaitsTimer) this.#check(kind, sub)
   }
 
   /** Sends pending updates for the subscriptions to one topic, or to all topics. */
