@@ -11,7 +11,6 @@ import { establish } from './establish.js'
 import { checkSessionInit, sessionKinds, toHandshakeInit } from './handshake/init.js'
 import { SessionState } from './session-state.js'
 import { handshakeV1 } from './v1/client.js'
-import { preAuthLimits } from './limits.js'
 import { checkAddr } from './options.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { Connection } from './connection.js'
@@ -81,10 +80,7 @@ export async function connect(init: ConnectInit): Promise<Connection> {
     open: (context, signal) => openTransport(dial, dialAddr, context, signal),
     handshake: stream =>
       addr.type === 'legacy'
-        ? handshakeV1(
-            new ByteStream({ ...stream, limits: preAuthLimits(stream.limits, init.authenticated) }),
-            toHandshakeInit(init)
-          )
+        ? handshakeV1(new ByteStream(stream), toHandshakeInit(init))
         : handshakeV2(new FrameStream(stream), toHandshakeInit(init))
   })
 }

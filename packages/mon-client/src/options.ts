@@ -134,7 +134,10 @@ export interface MonClientOptions {
    * effect on a custom `dial` or `clock`. Default: true.
    */
   readonly ref?: boolean | undefined
-  /** Size limits for incoming messages. Default: the messenger's limits, except that each section may have 2,000 MiB. */
+  /**
+   * Size limits for incoming messages. Default: the messenger's limits, except that each section may have 2,000 MiB,
+   * `maxPreAuthFrameBytes` is 1 MiB, and `maxPreAuthBytes` is 3 MiB.
+   */
   readonly limits?: Optional<MessengerLimits> | undefined
   /**
    * Opens the byte stream of each connection, for example through SOCKS5, SSH or a WebSocket. Returns any Duplex, a

@@ -3,6 +3,7 @@ import { CodecError, EntityType, Errno, decode } from '@cephwire/codec'
 import { monMapCodec } from '@cephwire/maps'
 import { decodeFront, encodeMessage, MMonMap, MMonSubscribe, MPing, SubscribeFlag } from '@cephwire/messages'
 import { ConMode, connect } from '@cephwire/messenger'
+import { preAuthLimits } from '@cephwire/mon-client/internal'
 import { isInQuorum, summarizeMonMap, parseMonStatus } from './mon-status.js'
 import type { Message } from '@cephwire/messenger'
 import type { MsMode, ResolvedConfig } from '@cephwire/mon-client'
@@ -117,6 +118,7 @@ async function runProbe(state: ProbeState, init: ProbeInit, signal: AbortSignal)
     peerType: EntityType.Mon,
     // msgr1 has only crc mode. It is probed in any mode, since it reports the state of the monitor.
     preferredModes: state.method === 'none' || state.target.addr.type === 'legacy' ? [ConMode.Crc] : conModes[msMode],
+    limits: preAuthLimits,
     ...integrity,
     onPhase,
     signal,

@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { createServer as createHttpServer } from 'node:http'
 import { chmodSync } from 'node:fs'
 import { createConnection, createServer } from 'node:net'
+import { parseAuthEntity, parseKey } from '@cephwire/auth'
 import { run } from '@cephwire/cli'
 import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
 import { expect } from 'chai'
@@ -58,6 +59,21 @@ describe('cephwire doctor', function () {
     return `${protocol}:127.0.0.1:${(protocol === 'v2' ? monitor.v2Addr : monitor.v1Addr).port}`
   }
   const withoutConf = (...args: readonly string[]): readonly string[] => ['--no-config-file', '-k', keyring, ...args]
+
+  it('`cephwire doctor` finds no problem with a key whose tickets exceed 64 KiB', async () => {
+    const entity = parseAuthEntity('client.manila')
+    const caps = new Map([
+      ['mon', 'allow *'],
+      ['mgr', 'allow *'],
+      ['mds', Array(5000).fill('allow rw path=/share').join()]
+    ])
+    const key = parseKey(cluster.adminKey)
+    cluster.state.auth.set(entity, { key, caps })
+    const path = file('manila.keyring', `[client.manila]\nkey = ${key.toBase64()}\n`)
+    chmod(path)
+    const { problems } = await diagnose(['--no-config-file', '--id', 'manila', '-k', path, '-m', cluster.monHost])
+    expect(problems).to.deep.equal([])
+  })
 
   it('`cephwire doctor` passes every check on a healthy cluster', async () => {
     const { exitCode, checks, problems } = await diagnose(withoutConf('-m', cluster.monHost))

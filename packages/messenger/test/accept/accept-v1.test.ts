@@ -207,6 +207,8 @@ describe('accept() on msgr1', () => {
     expect(await server.closed)
       .to.be.instanceOf(FrameTooLargeError)
       .and.to.include({ limit: 64 * 1024 })
+      .and.to.have.property('message')
+      .that.includes('limits.maxPreAuthFrameBytes')
     client.destroy()
   })
 

@@ -116,6 +116,15 @@ describe('checkPreamble()', () => {
     )
   })
 
+  it('checkPreamble() limits a control frame by maxPreAuthFrameBytes before authentication, and by maxControlBytes after it', () => {
+    const raised = { ...limits, maxPreAuthFrameBytes: 100_000 }
+    const authDone = (length: number, authenticated: boolean) => () =>
+      checkPreamble({ tag: Tag.AuthDone, lengths: [length], flags: 0 }, raised, context, { authenticated })
+    authDone(100_000, false)()
+    expect(authDone(100_001, false)).to.throw(FrameTooLargeError, 'limits.maxPreAuthFrameBytes')
+    expect(authDone(100_000, true)).to.throw(FrameTooLargeError, 'limits.maxControlBytes')
+  })
+
   it('checkPreamble() rejects a compressed frame and ignores other flags', () => {
     expect(check(Tag.Message, [41], { flags: 1 })).to.throw(MalformedFrameError, 'is compressed')
     check(Tag.Message, [41], { flags: 0xfe })()

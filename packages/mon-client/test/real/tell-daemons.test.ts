@@ -1,6 +1,8 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { authenticateLegacy, cephx, parseAuthEntity, parseKey, ServiceId } from '@cephwire/auth'
+import { parseEntityAddr } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MCommand, MCommandReply } from '@cephwire/messages'
-import { ConMode } from '@cephwire/messenger'
+import { ConMode, connect as connectMessenger } from '@cephwire/messenger'
 import { MonCommandError, TargetError, connect } from '@cephwire/mon-client'
 import { rejection, until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
@@ -8,6 +10,7 @@ import { scaleTimeout } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { ceph, cephWithRetry, endProcess, startMds } from './support/mds.js'
 import type { ChildProcess } from 'node:child_process'
+import type { ConnectInit } from '@cephwire/messenger'
 import type { MonClient, MonClientOptions, MonCommand } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/testing/ceph'
 
@@ -260,6 +263,52 @@ for (const release of releasesUnderTest()) {
           cephOutputs.get('mgr')
         )
       })
+    })
+
+    describe('with a key that has long caps', () => {
+      const name = 'client.manila'
+      let key: string
+
+      before(async () => {
+        const shares = Array.from({ length: 2000 }, (_, i) => String(i).padStart(80, 's'))
+        const osd = ['allow *', ...shares.map(share => `allow rw namespace=${share}`)].join()
+        const mds = ['allow *', ...shares.map(share => `allow rw path=/vol/${share}`)].join()
+        const caps = ['mon', 'allow r', 'osd', osd, 'mds', mds]
+        const admin = await connect({ conf: cluster.conf })
+        const creating = admin.command({ prefix: 'auth get-or-create-key', entity: name, caps })
+        key = (await creating.finally(() => admin.close())).json().key
+      })
+
+      for (const msMode of ['crc', 'secure', 'legacy'] as const) {
+        it(`a key with 400 KB of caps reaches an OSD and an MDS with the default limits (${msMode})`, async () => {
+          const manila = await connect({ conf: cluster.conf, name, key, msMode })
+          const told = Promise.all(['osd.0', 'mds.a'].map(target => manila.tell(target, 'version')))
+          for (const reply of await told.finally(() => manila.destroy())) expect(reply.text()).to.include(release)
+        })
+      }
+
+      for (const protocol of ['v1', 'v2'] as const) {
+        it(`messenger and auth alone receive 400 KB of tickets once the limits that their errors name are raised (${protocol})`, async () => {
+          const { host, port } = cluster.monitors[0]![protocol]
+          const addr = parseEntityAddr(`${protocol}:${host}:${port}/0`)
+          async function osdTicketBytes(limits: ConnectInit['limits']): Promise<number | undefined> {
+            const authenticator = cephx({ entity: parseAuthEntity(name), key: parseKey(key) })
+            const connection = await connectMessenger({ addr, authenticator, limits, authenticated: () => false })
+            try {
+              if (protocol === 'v1') await authenticateLegacy(connection, authenticator)
+              return authenticator.tickets.get(ServiceId.Osd)?.blob.blob.length
+            } finally {
+              connection.destroy()
+            }
+          }
+          const maxPreAuthFrameBytes = 500_000
+          expect((await rejection(osdTicketBytes({}))).message).to.include('limits.maxPreAuthFrameBytes')
+          expect((await rejection(osdTicketBytes({ maxPreAuthFrameBytes }))).message).to.include(
+            'limits.maxPreAuthBytes'
+          )
+          expect(await osdTicketBytes({ maxPreAuthFrameBytes, maxPreAuthBytes: 500_000 })).to.be.above(200_000)
+        })
+      }
     })
   })
 
