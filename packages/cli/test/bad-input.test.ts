@@ -77,6 +77,7 @@ describe('an invalid command line', () => {
   const conf = (): string => file('good.conf', '[global]\nmon_host = v2:127.0.0.1:1\n')
 
   const cases: readonly [title: string, args: () => readonly string[], exitCode: number, expected: RegExp][] = [
+    ['the lack of any configuration', () => [], 1, /^[^:]+: No configuration file found.*CEPH_CONF/],
     ['a missing keyring', () => ['-c', conf(), '-k', file('absent')], 1, /No keyring for client.admin.*absent/],
     [
       'an empty keyring path',

@@ -3,7 +3,7 @@ import { ConMode, createTcpDial, systemClock } from '@cephwire/messenger'
 import { withTimeout } from './abort.js'
 import { checkString } from './call-options.js'
 import { MonClient } from './client.js'
-import { loadCredentials, readCredentials, RenewedCredentials } from './config/credentials.js'
+import { loadCredentials, readInitialCredentials, RenewedCredentials } from './config/credentials.js'
 import { resolveConfig } from './config/resolve-config.js'
 import { resolveMonitors } from './config/resolve-monitors.js'
 import { unreachable } from './daemon-progress.js'
@@ -34,7 +34,7 @@ export async function connect(options: MonClientOptions = {}): Promise<MonClient
   const config = await resolveConfig(options)
   const { signal } = options
   signal?.throwIfAborted()
-  const credentials = new RenewedCredentials(readCredentials(config), () => loadCredentials(config))
+  const credentials = new RenewedCredentials(readInitialCredentials(config), () => loadCredentials(config))
   const { ref = true } = options
   const { clock = createSystemClock({ ref }), dial = createTcpDial({ ref }) } = options
   const client = new MonClient(config, credentials, Object.assign({}, options, { clock, dial }))
@@ -65,7 +65,7 @@ export async function pingMonitor(monitor: string, options: MonClientOptions = {
   options = copyOptions(options)
   const config = await resolveConfig(options)
   const { signal, clock = systemClock, dial, features, limits } = options
-  const init = { ...config, credentials: readCredentials(config), clock, dial, features, limits }
+  const init = { ...config, credentials: readInitialCredentials(config), clock, dial, features, limits }
   const id = monitor.replace(/^mon\./, '')
   let dnsErrors: readonly Error[] = []
   const settled = new AbortController()

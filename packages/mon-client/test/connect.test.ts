@@ -1,8 +1,11 @@
 import { createHook } from 'node:async_hooks'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import dns from 'node:dns/promises'
 import { writeFileSync } from 'node:fs'
-import { CryptoKey, CryptoKeyType } from '@cephwire/auth'
-import { AuthMethodRejectedError, connect } from '@cephwire/mon-client'
+import { syncBuiltinESMExports } from 'node:module'
+import { devNull } from 'node:os'
+import { CryptoKey, CryptoKeyType, KeyringError } from '@cephwire/auth'
+import { AuthMethodRejectedError, connect, pingMonitor } from '@cephwire/mon-client'
 import { inheritOptions } from '@cephwire/mon-client/internal'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import { createTestCluster } from '@cephwire/test-monitor'
@@ -29,6 +32,58 @@ describe('connect() with a wrong key', () => {
       await cluster.close()
     }
   })
+})
+
+describe('connect() without a ceph.conf', () => {
+  const { resolveSrv } = dns
+  afterEach(() => {
+    dns.resolveSrv = resolveSrv
+    syncBuiltinESMExports()
+  })
+
+  for (const [name, call] of [
+    ['connect()', () => connect({ env: {} })],
+    ['pingMonitor()', () => pingMonitor('a', { env: {} })]
+  ] as const) {
+    it(`${name} without a ceph.conf, monitors or a keyring names the configuration file first`, async () => {
+      const error = await rejection(call(), KeyringError)
+      expect(error).to.include({ code: 'ERR_CEPH_AUTH_KEYRING', reason: 'no-file' })
+      expect(error.message).to.match(
+        /^No configuration file found.*CEPH_CONF.*No keyring for client\.admin, looked for /
+      )
+      expect(error.message).not.to.include('auth_client_required')
+    })
+  }
+
+  for (const [given, options] of [
+    ['a ceph.conf', { conf: devNull }],
+    ['monHost', { monHost: '127.0.0.1' }],
+    ['mon_dns_srv_name', { config: { mon_dns_srv_name: 'monitors' } }],
+    ['no_config_file', { config: { no_config_file: 'true' } }]
+  ] as const) {
+    it(`connect() with ${given} and without a keyring reports only the keyring`, async () => {
+      const error = await rejection(connect({ ...options, env: {} }), KeyringError)
+      expect(error.message).to.match(/^No keyring for client\.admin.*auth_client_required = none$/)
+    })
+  }
+
+  for (const auth of ['cephx', 'none'] as const) {
+    it(`connect() without a ceph.conf finds the monitors by DNS SRV, with the auth method ${auth}`, async () => {
+      const cluster = await createTestCluster({ monitors: 1, auth })
+      try {
+        const port = Number(/v2:[\d.]+:(\d+)/.exec(cluster.monHost)![1])
+        dns.resolveSrv = () => Promise.resolve([{ name: '127.0.0.1', port, priority: 0, weight: 0 }])
+        syncBuiltinESMExports()
+        const options =
+          auth === 'cephx' ? { key: cluster.adminKey } : { config: { auth_client_required: 'cephx,none' } }
+        const client = await connect({ ...options, env: {} })
+        await client.close()
+        expect(client.fsid).to.equal(cluster.fsid)
+      } finally {
+        await cluster.close()
+      }
+    })
+  }
 })
 
 describe('A client after its key is rotated in the cluster', () => {

@@ -21,6 +21,12 @@ describe('cephwire doctor: keyring', () => {
     return path
   }
 
+  it('`cephwire doctor` without a ceph.conf reports only the keyring in its check of the keyring', async () => {
+    const { checks } = await checkKeyring(await resolveConfig({}, {}))
+    expect(checks[0]?.problem).to.equal('keyring-missing')
+    expect(checks[0]?.summary).to.match(/^No keyring for client\.admin/)
+  })
+
   it('`cephwire doctor` reports the key type and the keyring path', async () => {
     const keyring = mode(file('good', `[client.admin]\nkey = ${KEY}\n`), 0o640)
     expect(await runChecks({ keyring: `${file('not-there')},${keyring}` })).to.deep.equal([

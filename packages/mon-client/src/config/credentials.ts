@@ -2,6 +2,7 @@ import { formatAuthEntity, Keyring, KeyringError, parseAuthEntity, parseKey } fr
 import { ConfigError } from '../errors.js'
 import { isInaccessible, isMissing, readSmallFile } from './files.js'
 import { readInlineKey } from './key-source.js'
+import { parseBoolean } from './value-types.js'
 import { rejectMisplacedKey } from './values.js'
 import type { AuthEntity, CryptoKey } from '@cephwire/auth'
 import type { AuthMethodName, ResolvedConfig } from './resolve-config.js'
@@ -97,8 +98,31 @@ export function loadCredentials(config: CredentialsConfig): Promise<Credentials>
 
 type CredentialsConfig = Pick<ResolvedConfig, 'entity' | 'keySource' | 'authMethods' | 'sources'>
 
-/** Loads the key like {@link loadCredentials}, but synchronously. */
-export function readCredentials(config: CredentialsConfig): Credentials {
+/**
+ * Loads the key for a new client like {@link loadCredentials}, but synchronously. If the keyring, ceph.conf and the monitors
+ * are all missing, the error names ceph.conf first, since that file usually leads to the other two.
+ */
+export function readInitialCredentials(config: ResolvedConfig): Credentials {
+  try {
+    return readCredentials(config)
+  } catch (error) {
+    const { keySource, entity } = config
+    if (!isNoKeyringError(error) || keySource.kind !== 'keyring' || !isUnconfigured(config)) throw error
+    throw new KeyringError(
+      'No configuration file found and no monitor given: set CEPH_CONF to the path of ceph.conf. ' +
+        noKeyringText(entity.name, keySource.paths),
+      { reason: 'no-file' }
+    )
+  }
+}
+
+/** Returns whether the search for ceph.conf has failed, and no setting names the monitors. */
+function isUnconfigured({ confFile, sources, options }: ResolvedConfig): boolean {
+  const hasSearched = parseBoolean(options.get('no_config_file') ?? '') !== true
+  return hasSearched && confFile === undefined && sources['monitors'] === 'default'
+}
+
+function readCredentials(config: CredentialsConfig): Credentials {
   const entity = parseAuthEntity(config.entity.name)
   const allowsNone = config.authMethods.includes('none') && config.sources['authMethods'] !== 'default'
   if (!config.authMethods.includes('cephx')) return { entity, key: undefined, methods: ['none'] }
@@ -149,12 +173,16 @@ function keyFromKeyrings(paths: readonly string[], entity: AuthEntity): CryptoKe
     }
   }
   if (accessError !== undefined) throw accessError
-  const searched = paths.length === 0 ? 'the keyring path is empty' : `looked for ${paths.join(', ')}`
   throw new KeyringError(
-    `No keyring for ${formatAuthEntity(entity)}, ${searched}: specify a keyring path or a key. ` +
+    `${noKeyringText(formatAuthEntity(entity), paths)}: specify a keyring path or a key. ` +
       'For a cluster without cephx, set auth_client_required = none',
     { reason: 'no-file' }
   )
+}
+
+function noKeyringText(name: string, paths: readonly string[]): string {
+  const searched = paths.length === 0 ? 'the keyring path is empty' : `looked for ${paths.join(', ')}`
+  return `No keyring for ${name}, ${searched}`
 }
 
 function useAndZero<T>(bytes: Uint8Array, use: (bytes: Uint8Array) => T): T {
