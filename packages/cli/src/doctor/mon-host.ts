@@ -56,12 +56,7 @@ function finding(error: unknown, config: ResolvedConfig, from: string, signal: A
       problem: 'mon-host-missing',
       summary: `${describeMissingMonHost(config)}, and DNS has no record for ${config.monitorSource.srvName}`,
       explanation: 'No monitor addresses are configured.',
-      advice: [
-        'Specify them on the command line:',
-        '  cephwire -m ADDRESS,ADDRESS …',
-        'or in the [global] section of /etc/ceph/ceph.conf:',
-        '  mon_host = ADDRESS,ADDRESS'
-      ]
+      advice: missingMonHostAdvice(config)
     }
   }
   return {
@@ -80,6 +75,18 @@ function describeMissingMonHost({ confFile, options }: ResolvedConfig): string {
   const from = options.sourceOf('mon_host')
   if (from !== 'default') return `The value of mon_host from ${source(from)} is empty`
   return confFile === undefined ? 'There is no configuration file and no -m' : `${confFile} has no mon_host`
+}
+
+function missingMonHostAdvice({ options }: ResolvedConfig): readonly string[] {
+  const from = options.sourceOf('mon_host')
+  // An empty value hides the sources of lower precedence, so addresses that are added to those have no effect.
+  if (from !== 'default') return [`Remove the empty value from ${source(from)}, or specify the addresses there.`]
+  return [
+    'Specify them on the command line:',
+    '  cephwire -m ADDRESS,ADDRESS …',
+    'or in the [global] section of /etc/ceph/ceph.conf:',
+    '  mon_host = ADDRESS,ADDRESS'
+  ]
 }
 
 function unresolved(error: DnsError, from: string): Problem {

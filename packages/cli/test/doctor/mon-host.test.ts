@@ -52,7 +52,7 @@ describe('cephwire doctor: mon_host', () => {
     expect(check?.advice).to.include('  mon_host = ADDRESS,ADDRESS')
   })
 
-  it('`cephwire doctor` says that mon_host is empty if -m has an empty value', async () => {
+  it('`cephwire doctor` says that mon_host is empty if -m has an empty value, and does not suggest ceph.conf', async () => {
     const resolveSrv = (): Promise<never> => Promise.reject(new Error('no'))
     const [check] = await runChecks(
       { config: { mon_host: '' } },
@@ -60,7 +60,8 @@ describe('cephwire doctor: mon_host', () => {
     )
     expect(check).to.deep.include({
       problem: 'mon-host-missing',
-      summary: 'The value of mon_host from the command line is empty, and DNS has no record for ceph-mon'
+      summary: 'The value of mon_host from the command line is empty, and DNS has no record for ceph-mon',
+      advice: ['Remove the empty value from the command line, or specify the addresses there.']
     })
   })
 
