@@ -22,7 +22,7 @@ import type { EntityAddrvec, EntityAddrvecJson } from '@cephwire/codec'
 import type { Irregular, Step, Value, WireType } from '@cephwire/codec/struct'
 
 /** Flags of a MgrMap: FLAG_* in src/mon/MgrMap.h. */
-export const MgrMapFlag = { Down: 1n } as const
+export const MgrMapFlag = { DOWN: 1n } as const
 export type MgrMapFlag = (typeof MgrMapFlag)[keyof typeof MgrMapFlag]
 
 /** Names of the option types (`Option::type_t`), indexed by wire value. */

@@ -104,7 +104,7 @@ describe('mgrMapCodec', () => {
   it('mgrMapCodec decodes a MgrMap without an active manager', () => {
     const map = decode(mgrMapCodec, readVector('mgrmap-down-18.2.7'))
     expect(map).to.deep.include({ activeAddrs: [], activeGid: 0n, activeName: '', available: false })
-    expect(map.flags).to.equal(MgrMapFlag.Down)
+    expect(map.flags).to.equal(MgrMapFlag.DOWN)
   })
 
   for (const name of names) {

@@ -218,7 +218,7 @@ export function mgrMapChanges(before: MgrMap | undefined, after: MgrMap): string
   const active = describeActiveMgr(after)
   if (before === undefined) return [active + (standbys.length > 0 ? `, standbys: ${standbys.join(', ')}` : '')]
   const old = standbysOf(before)
-  const [was, is] = [before, after].map(({ flags = 0n }) => (flags & MgrMapFlag.Down) !== 0n)
+  const [was, is] = [before, after].map(({ flags = 0n }) => (flags & MgrMapFlag.DOWN) !== 0n)
   return [
     ...(describeActiveMgr(before) === active && before.activeGid === after.activeGid ? [] : [active]),
     ...old
