@@ -21,6 +21,7 @@ import type { CephxHandlerInit, GlobalIdStatus, HandlerReply } from './cephx/han
 import type { ServerEntity } from './cephx/service-tickets.js'
 import type { RandomBytes } from './crypto.js'
 
+/** Options of `createAuthServer()`. */
 export interface AuthServerInit {
   /** Returns the key and caps of an entity, or undefined if it is unknown. Results are not cached. */
   readonly keys: (entity: AuthEntity) => ServerEntity | undefined

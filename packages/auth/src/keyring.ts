@@ -24,6 +24,7 @@ interface Section {
   readonly caps: Map<string, string>
 }
 
+/** Options of `Keyring.parse()`. */
 export interface KeyringOptions {
   /** File name to report in errors. */
   readonly file?: string | undefined

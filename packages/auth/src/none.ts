@@ -31,6 +31,7 @@ const common = {
   }
 } satisfies Partial<ClientAuthenticator>
 
+/** Options of `authNone()`. */
 export interface AuthNoneInit {
   readonly entity: AuthEntity
   /** The global_id to reclaim. Default: request a new one. */
@@ -53,6 +54,7 @@ export function authNone(init: AuthNoneInit): MonAuthenticator {
   }
 }
 
+/** Options of `authNoneService()`. */
 export interface AuthNoneServiceInit {
   readonly entity: AuthEntity
   /** The global_id that a monitor assigned to the client. */

@@ -149,6 +149,7 @@ const table = [
 /** Alternative errno names that share a number with a canonical name. */
 const aliases = { EWOULDBLOCK: 11, EDEADLK: 35, EOPNOTSUPP: 95 } as const
 
+/** Name of a Linux errno that this package knows, such as `ENOENT`. */
 export type KnownErrnoName = NonNullable<(typeof table)[number]>[0]
 
 /** Name of a Linux errno, or `errno(N)` for an unassigned number. */

@@ -20,6 +20,7 @@ export type Packed<F extends PackedFields> = {
       : number
 }
 
+/** Kind of an integer field in a packed struct. */
 export type IntegerKind = Exclude<PackedKind, `bytes:${number}`>
 
 export const isIntegerKind = (kind: PackedKind): kind is IntegerKind =>

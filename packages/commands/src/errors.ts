@@ -1,6 +1,7 @@
 import { CephError } from '@cephwire/codec'
 import { redactKeys } from '@cephwire/codec/internal'
 
+/** Options of the `InvalidCommandError` constructor. */
 export interface InvalidCommandInit extends ErrorOptions {
   readonly prefix?: string | undefined
   readonly argument?: string | undefined

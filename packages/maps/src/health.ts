@@ -63,6 +63,7 @@ export const healthMuteCodec = withOwnJson(
     }
   )
 )
+/** A health check that an operator has muted: `health_mute_t`. */
 export type HealthMute = Value<typeof healthMuteCodec>
 
 /** Converts health checks to JSON, keyed by code, as in `ceph health detail -f json` but without `muted`. */

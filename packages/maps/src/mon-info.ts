@@ -141,4 +141,5 @@ export const monInfoCodec = withOwnJson(
     }
   )
 )
+/** One monitor of a monmap: `mon_info_t`. */
 export interface MonInfo extends Value<typeof monInfoCodec> {}

@@ -275,6 +275,7 @@ function dump(map: MonMap) {
     mons: monsByRank(map).map((info, rank) => monJson(info, rank, isTentacle))
   })
 }
+/** JSON form of a monmap. */
 export interface MonMapJson extends ReturnType<typeof dump> {}
 
 /**

@@ -26,6 +26,7 @@ export const serviceDaemonCodec = withOwnJson(
   })
 )
 export type ServiceDaemon = Value<typeof serviceDaemonCodec>
+/** JSON form of one daemon of a service. */
 export type ServiceDaemonJson = Json<typeof serviceDaemonCodec>
 
 /** A service in the output of `ceph service dump -f json`. Ceph prints `summary` inside `daemons`. */
@@ -69,6 +70,7 @@ export const serviceMapCodec = withOwnJson(
     }
   )
 )
+/** Services that have registered with the manager, and their daemons. */
 export type ServiceMap = Value<typeof serviceMapCodec>
 
 /** Converts a ServiceMap to JSON as `ceph service dump -f json` prints it, with the same keys and order. */

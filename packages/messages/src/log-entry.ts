@@ -64,4 +64,5 @@ export const logEntryCodec = versioned(
     channel: byteString
   }
 )
+/** An entry of the cluster log. */
 export type LogEntry = Value<typeof logEntryCodec>

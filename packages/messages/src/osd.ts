@@ -64,6 +64,7 @@ export const objectLocatorCodec: typeof locator = {
   ...locator,
   encode: (w, value, features) => (value.hash === -1n ? locator : hashLocator).encode(w, value, features)
 }
+/** Pool, namespace and locator key of an object: `object_locator_t`. */
 export type ObjectLocator = Value<typeof locator>
 
 const UNION_BYTES = 28
@@ -87,6 +88,7 @@ const osdStep = record({
    */
   payloadLen: u32
 })
+/** A single op within an MOSDOp, such as a read or a setxattr: `ceph_osd_op`. */
 export type OsdStep = Value<typeof osdStep>
 
 const stepList = list(osdStep, { max: 0xffff, noun: 'steps of an operation' })

@@ -76,6 +76,7 @@ const monSubscribeItem = record({
   /** Bit mask of {@link SubscribeFlag} values. */
   flags: u8
 })
+/** One subscription in an MMonSubscribe: `ceph_mon_subscribe_item`. */
 export type MonSubscribeItem = Value<typeof monSubscribeItem>
 
 /**

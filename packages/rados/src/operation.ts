@@ -86,6 +86,7 @@ function extentOf(options: Partial<ExtentOptions> | undefined, method: string): 
   return [options.offset ?? 0, options.length]
 }
 
+/** Results of the steps of a compound operation, in order. */
 export type StepResults = readonly unknown[]
 
 /** Type-level lookup from `'read'` or `'write'` to the matching op builder. */
@@ -94,6 +95,7 @@ export interface OpKinds<Results extends StepResults> {
   readonly write: WriteOp<Results>
 }
 
+/** Results of steps that are allowed to fail: each is the step's result or its error. */
 export type MayFail<Results extends StepResults> = { readonly [Index in keyof Results]: Results[Index] | RadosError }
 
 /** Result of `ReadOp#run()` and `WriteOp#run()`: the object version and the step results. */

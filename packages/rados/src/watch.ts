@@ -73,6 +73,7 @@ export interface WatchGap {
   readonly kind: 'gap'
 }
 
+/** An event of a watch: a notification, or a gap in which notifications may have been missed. */
 export type WatchEvent = Notification | WatchGap
 
 /** CEPH_WATCH_EVENT_*: src/include/rados.h */

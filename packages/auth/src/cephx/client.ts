@@ -48,6 +48,7 @@ import type { RandomBytes } from '../crypto.js'
 import type { AuthRefusal } from '../errors.js'
 import type { Ticket } from './ticket.js'
 
+/** Options of `cephx()`. */
 export interface CephxInit {
   readonly entity: AuthEntity
   readonly key: CryptoKey

@@ -24,6 +24,7 @@ export interface ServiceSecrets {
   serviceSecret(service: number, secretId: bigint): CryptoKey | undefined
 }
 
+/** Options of the `KeyServer` constructor. */
 export interface KeyServerInit {
   /** Key type of the rotating secrets. Default: aes. */
   readonly keyType?: CryptoKeyType | undefined

@@ -32,6 +32,7 @@ const signing = (sessionKey: CryptoKey): { readonly signMessage: (block: Uint8Ar
   signMessage: block => sessionKey.sign(block)
 })
 
+/** Options of `cephxService()`. */
 export interface CephxServiceInit {
   /** The ticket store that was filled by authenticating with a monitor. */
   readonly tickets: TicketStore
@@ -76,6 +77,7 @@ export function cephxService(init: CephxServiceInit): ClientAuthenticator {
   }
 }
 
+/** Options of `createAuthorizerServer()`. */
 export interface AuthorizerServerInit {
   /** The service type of this daemon. */
   readonly service: ServiceId

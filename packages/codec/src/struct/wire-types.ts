@@ -81,51 +81,61 @@ const bigint = (
   compare: ascending
 })
 
+/** Unsigned 8-bit integer. */
 export const u8: WireType<number, number> = int(
   r => r.u8(),
   (w, value) => w.u8(value),
   1
 )
+/** Unsigned 16-bit little-endian integer. */
 export const u16: WireType<number, number> = int(
   r => r.u16(),
   (w, value) => w.u16(value),
   2
 )
+/** Unsigned 32-bit little-endian integer. */
 export const u32: WireType<number, number> = int(
   r => r.u32(),
   (w, value) => w.u32(value),
   4
 )
+/** Signed 8-bit integer. */
 export const s8: WireType<number, number> = int(
   r => r.s8(),
   (w, value) => w.s8(value),
   1
 )
+/** Signed 16-bit little-endian integer. */
 export const s16: WireType<number, number> = int(
   r => r.s16(),
   (w, value) => w.s16(value),
   2
 )
+/** Signed 32-bit little-endian integer. */
 export const s32: WireType<number, number> = int(
   r => r.s32(),
   (w, value) => w.s32(value),
   4
 )
+/** 32-bit little-endian floating-point number (IEEE 754). */
 export const f32: WireType<number, number> = int(
   r => r.f32(),
   (w, value) => w.f32(value),
   4
 )
+/** 64-bit little-endian floating-point number (IEEE 754). */
 export const f64: WireType<number, number> = int(
   r => r.f64(),
   (w, value) => w.f64(value),
   8
 )
+/** Unsigned 64-bit little-endian integer, as a bigint. */
 export const u64: WireType<bigint, JsonInteger> = bigint(
   r => r.u64(),
   (w, value) => w.u64(value),
   dumpUnsigned
 )
+/** Signed 64-bit little-endian integer, as a bigint. */
 export const s64: WireType<bigint, JsonInteger> = bigint(
   r => r.s64(),
   (w, value) => w.s64(value),

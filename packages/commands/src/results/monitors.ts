@@ -26,6 +26,7 @@ export interface MonMap {
   auth_preferred_cipher?: Cipher
 }
 
+/** A cephx cipher, by name and number. */
 export interface Cipher {
   name: string
   value: number
@@ -142,6 +143,7 @@ export interface MgrModule {
   module_options: Record<string, MgrModuleOption>
 }
 
+/** Description of an option of a manager module. */
 export interface MgrModuleOption {
   name: string
   type: string

@@ -53,6 +53,7 @@ export interface OsdDump {
   }
 }
 
+/** Intervals of snapshot ids in one pool. */
 export interface PoolSnaps {
   pool: number
   snaps: { begin: number; length: number }[]
@@ -85,6 +86,7 @@ export interface OsdInfo {
   state: string[]
 }
 
+/** An entry of `osd_xinfo` in `osd dump`. */
 export interface OsdExtraInfo {
   osd: number
   down_stamp: string

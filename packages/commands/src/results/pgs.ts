@@ -151,6 +151,7 @@ export interface StoreStats {
   internal_metadata: number
 }
 
+/** Statistics that are summed over PGs. */
 export interface PoolSum {
   stat_sum: ObjectCounts
   store_stats: StoreStats
@@ -161,6 +162,7 @@ export interface PoolSum {
   num_store_stats: number
 }
 
+/** Statistics of one OSD, or their sum over all OSDs. */
 export interface OsdSum {
   up_from: number
   seq: number

@@ -81,6 +81,7 @@ export interface PoolDetail {
   nonprimary_shards?: string
 }
 
+/** Read balance scores of a pool. */
 export interface ReadBalance {
   score_type?: string
   score_acting: number

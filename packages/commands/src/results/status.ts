@@ -86,6 +86,7 @@ export interface Df {
   pools: { name: string; id: number; stats: PoolUsage & Partial<PoolUsageDetail> }[]
 }
 
+/** Raw capacity and usage in `df`, of the cluster or of one device class. */
 export interface RawUsage {
   total_bytes: number
   total_avail_bytes: number
@@ -94,6 +95,7 @@ export interface RawUsage {
   total_used_raw_ratio: number
 }
 
+/** Usage of one pool in `df`. */
 export interface PoolUsage {
   stored: number
   objects: number

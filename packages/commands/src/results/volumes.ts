@@ -64,6 +64,7 @@ export interface CompleteSubvolumeInfo extends SubvolumeGroupInfo {
   source?: CloneSource | 'N/A'
 }
 
+/** Fields of `CompleteSubvolumeInfo` that `RetainedSubvolumeInfo` keeps. */
 export type RetainedField = 'type' | 'features' | 'mon_addrs' | 'flavor'
 
 /** Subvolume that was removed with `retain_snapshots`. Only its snapshots exist. */

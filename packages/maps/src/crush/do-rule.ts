@@ -8,6 +8,7 @@ import { bucketOf, spend } from './bucket-choose.js'
 import type { CrushMap, CrushRule, CrushRuleStep, CrushTunables } from './map.js'
 import type { CrushBudget, Placement } from './bucket-choose.js'
 
+/** Options of `crushDoRule()`. */
 export interface CrushRuleOptions {
   /**
    * Id of the pool whose choose_args apply. If omitted, or if the pool has no choose_args, the default choose_args

@@ -13,12 +13,14 @@ function asInt(value: number): number {
   return value | 0
 }
 
+/** JSON form of a device in a CRUSH map. */
 export interface CrushDeviceJson {
   readonly id: number
   readonly name: string
   readonly class?: string
 }
 
+/** JSON form of a bucket type in a CRUSH map. */
 export interface CrushTypeJson {
   readonly type_id: number
   readonly name: string
@@ -43,6 +45,7 @@ export type CrushStepJson =
   | { readonly op: string; readonly num: number; readonly type?: string }
   | { readonly opcode: number; readonly arg1: number; readonly arg2: number }
 
+/** JSON form of a CRUSH rule. */
 export interface CrushRuleJson {
   readonly rule_id: number
   readonly rule_name?: string

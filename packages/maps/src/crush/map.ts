@@ -28,6 +28,7 @@ export type CrushRuleOp = (typeof CrushRuleOp)[keyof typeof CrushRuleOp]
 export const CrushRuleType = { Replicated: 1, Erasure: 3, MsrFirstn: 4, MsrIndep: 5 } as const
 export type CrushRuleType = (typeof CrushRuleType)[keyof typeof CrushRuleType]
 
+/** One step of a CRUSH rule: `crush_rule_step`. */
 export interface CrushRuleStep {
   /** Opcode: a {@link CrushRuleOp}. Unknown numbers are preserved. */
   readonly op: number

@@ -34,6 +34,7 @@ export const compatSetCodec = withOwnJson(
     incompat: featureSetCodec
   })
 )
+/** On-disk features that a daemon must support to access the data. */
 export interface CompatSet extends Value<typeof compatSetCodec> {}
 
 /** Creates a feature set from feature names keyed by bit number. */

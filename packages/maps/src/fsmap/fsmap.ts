@@ -64,6 +64,7 @@ export const mirrorInfoCodec = withOwnJson(
     }
   )
 )
+/** JSON form of the snapshot mirroring state of a file system. */
 export interface MirrorInfoJson extends Json<typeof mirrorInfoCodec> {}
 
 const filesystem = struct(
@@ -189,6 +190,7 @@ export const fsMapCodec = withOwnJson(
     }
   })
 )
+/** JSON form of an fsmap. */
 export type FsMapJson = Json<typeof fsMapCodec>
 
 const fsInfoCodec = struct({ v: 1, compat: 1 }, { cid: s32, name: byteString })
@@ -213,6 +215,7 @@ export const fsMapUserCodec = withOwnJson(
     }
   )
 )
+/** Ids and names of a cluster's file systems, as sent to clients. */
 export type FsMapUser = Value<typeof fsMapUserCodec>
 
 /**

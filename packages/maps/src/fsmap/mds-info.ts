@@ -126,6 +126,7 @@ function dump(info: MdsInfo, compat: CompatSet) {
     compat: compatSetCodec.json(compat)
   }
 }
+/** JSON form of one MDS daemon. */
 export interface MdsInfoJson extends ReturnType<typeof dump> {}
 
 /** Converts an MDS daemon's state to JSON. Implements `MDSMap::mds_info_t::dump()`. */

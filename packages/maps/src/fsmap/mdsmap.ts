@@ -302,6 +302,7 @@ function dump(map: MdsMap) {
     qdb_cluster: map.qdbClusterLeader === undefined ? undefined : (json.qdb_cluster_members ?? [])
   })
 }
+/** JSON form of an mdsmap. */
 export interface MdsMapJson extends ReturnType<typeof dump> {}
 
 /**

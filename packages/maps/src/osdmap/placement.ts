@@ -178,6 +178,7 @@ export interface PgOsds {
   readonly actingPrimary: number
 }
 
+/** Options of `osdMapPgToOsds()`. */
 export interface PgToOsdsOptions {
   /**
    * Work limit for the CRUSH calculation, which is decremented for each pseudorandom item selection. Default: 10

@@ -119,6 +119,7 @@ function dump(value: PgMapDigest) {
     }))
   })
 }
+/** JSON form of a PG map digest. */
 export interface PgMapDigestJson extends ReturnType<typeof dump> {}
 
 /**

@@ -205,6 +205,7 @@ function dump(stat: OsdStat) {
     }))
   }
 }
+/** JSON form of `osd_stat_t`. */
 export interface OsdStatJson extends ReturnType<typeof dump> {}
 
 export const osdStatCodec: WireType<OsdStat, OsdStatJson> = withOwnJson(like(osdStat, { json: dump }))

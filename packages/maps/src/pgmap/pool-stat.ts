@@ -81,6 +81,7 @@ function dumpSum(sum: ObjectStatSum) {
     ...pick(json, 'num_objects_repaired')
   }
 }
+/** JSON form of `object_stat_sum_t`. */
 export interface ObjectStatSumJson extends ReturnType<typeof dumpSum> {}
 
 const sum: WireType<ObjectStatSum, ObjectStatSumJson> = like(objectStatSum, { json: dumpSum })
@@ -119,6 +120,7 @@ const storeStatfs = struct(
 )
 /** Object store usage in bytes (`store_statfs_t`). For a pool, `total` and `available` are 0. */
 export interface StoreStatfs extends Value<typeof storeStatfs> {}
+/** JSON form of `store_statfs_t`. */
 export interface StoreStatfsJson extends Json<typeof storeStatfs> {}
 export const storeStatfsCodec: WireType<StoreStatfs, StoreStatfsJson> = withOwnJson(storeStatfs)
 

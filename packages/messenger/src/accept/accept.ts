@@ -89,6 +89,7 @@ function serve(transport: Transport, init: InternalAcceptInit): Promise<Connecti
 /** Prefix of an IPv4-mapped IPv6 address, as reported by a dual-stack socket. */
 const IPV4_MAPPED_PREFIX = /^::ffff:(?=\d+\.)/i
 
+/** Properties of a socket that `remoteAddr()` reads. */
 export type RemoteEnd = { readonly [K in 'remoteAddress' | 'remotePort']: Socket[K] | undefined }
 
 /** Returns the remote address of an accepted socket, for use as `Transport.remote`. */

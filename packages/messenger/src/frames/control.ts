@@ -15,6 +15,7 @@ const singleField = <T>(name: string, { encode, decode }: Codec<T>): Codec<T> =>
   decode: r => r.field(name, decode)
 })
 
+/** Codec of HELLO, the first frame that each side sends after the banner. */
 export const helloCodec = record({
   /** The sender's EntityType. */
   entityType: u8,
@@ -24,6 +25,7 @@ export const helloCodec = record({
 
 const payload = named('auth_payload', blob)
 
+/** Codec of AUTH_REQUEST, with which a client starts to authenticate. */
 export const authRequestCodec = record({
   /** The requested auth method: a CEPH_AUTH_* value. */
   method: u32,
@@ -32,6 +34,7 @@ export const authRequestCodec = record({
   payload
 })
 
+/** Codec of AUTH_BAD_METHOD: the server's refusal, with the methods and modes that it allows. */
 export const authBadMethodCodec: Codec<AuthBadMethod> = record({
   method: u32,
   result: s32,
@@ -42,6 +45,7 @@ export const authBadMethodCodec: Codec<AuthBadMethod> = record({
 /** Codec of the AUTH_REPLY_MORE and AUTH_REQUEST_MORE payload. */
 export const authMoreCodec: Codec<Bytes> = singleField('auth_payload', blob)
 
+/** Codec of AUTH_DONE, with which the server completes authentication. */
 export const authDoneCodec = record({
   globalId: u64,
   /** The connection mode that the server selected. */
@@ -63,6 +67,7 @@ const identTail = {
   cookie: u64
 }
 
+/** Codec of CLIENT_IDENT: the addresses, identity and features of a client that opens a session. */
 export const clientIdentCodec = record({
   addrs: entityAddrvecCodec,
   /** The server address that the client intends to reach. */
@@ -71,6 +76,7 @@ export const clientIdentCodec = record({
 })
 export type ClientIdent = Value<typeof clientIdentCodec>
 
+/** Codec of SERVER_IDENT: the server's addresses, identity and features, in reply to CLIENT_IDENT. */
 export const serverIdentCodec = record({ addrs: entityAddrvecCodec, ...identTail })
 export type ServerIdent = Value<typeof serverIdentCodec>
 

@@ -16,6 +16,7 @@ import type { SharedV2 } from './parse-v2.js'
 import type { Side } from '../onwire/secure.js'
 import type { WaitCondition, Parser, ParserOwner, RecordedBytes, RecordedEvent, SideEvent } from './parser.js'
 
+/** Options of the `RecordedSession` constructor. */
 export interface RecordedSessionInit {
   /** Whether the recording starts with the first byte of the connection. */
   readonly fromStart: boolean

@@ -17,6 +17,7 @@ import type { RequestOptions } from '../call-options.js'
 
 export type PoolContext = Pick<ClientContext, 'calls' | 'requests' | 'monmaps' | 'clock'>
 
+/** Options of `pools.create()`. */
 export interface CreatePoolOptions extends RequestOptions {
   /** Id of the pool's CRUSH rule. Default: the cluster's default rule. */
   readonly crushRule?: number | undefined

@@ -8,6 +8,7 @@ import type { WaitOptions } from '../call-options.js'
 
 type OsdMapsContext = Pick<ClientContext, 'calls' | 'requests' | 'monmaps'>
 
+/** Options of `getOsdMaps()`. */
 export interface GetOsdMapsOptions extends WaitOptions {
   /** Whether to fetch full maps, incrementals, or both. Default: `both`. */
   readonly kind?: 'maps' | 'incrementals' | 'both' | undefined

@@ -22,11 +22,13 @@ import type { RawUpdate } from '../subscriptions/raw.js'
 import type { Subscriptions } from '../subscriptions/subscriptions.js'
 import type { Feed, WatchBuffer, WatchIterator, WatchOptions } from '../subscriptions/watcher.js'
 
+/** Options of `watch.mdsmap()`. */
 export interface MdsMapWatchOptions extends WatchOptions {
   /** Id of the file system. Default: the cluster's default file system. */
   readonly fscid?: number | undefined
 }
 
+/** Options of `watch.log()`. */
 export interface LogWatchOptions extends WatchOptions {
   /** Log channel to watch, such as `cluster` or `audit`. Default: `*`, all channels, as in `ceph -W`. */
   readonly channel?: string | undefined
@@ -34,6 +36,7 @@ export interface LogWatchOptions extends WatchOptions {
   readonly maxWaiting?: number | undefined
 }
 
+/** Options of `watch.raw()`. */
 export interface RawWatchOptions extends WatchOptions {
   /** Message type of the subscription's updates. Required for a subscription that this package does not recognize. */
   readonly type?: number | undefined

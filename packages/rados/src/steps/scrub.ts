@@ -60,8 +60,11 @@ const snapSetErrors = [
   [2, 'clone_missing']
 ] as const
 
+/** Name of a scrub error of a single replica or shard. */
 export type ShardError = (typeof shardErrors)[number][1]
+/** Name of a scrub error that describes a difference between replicas. */
 export type ObjectError = (typeof objectErrors)[number][1]
+/** Name of a scrub error of a snapset. */
 export type SnapSetError = (typeof snapSetErrors)[number][1]
 
 const errorsIn = <T>(bits: bigint, names: readonly (readonly [bit: number, name: T])[]): readonly T[] =>

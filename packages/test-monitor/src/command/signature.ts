@@ -24,6 +24,7 @@ export interface ArgDesc {
   readonly attributes: ReadonlyMap<string, string>
 }
 
+/** Parsed signature of a command: its prefix and its arguments. */
 export interface Signature {
   readonly prefix: string
   readonly args: readonly ArgDesc[]

@@ -16,6 +16,7 @@ export const topics = [
   'log',
   'health'
 ] as const
+/** Name of a part of the cluster state that listeners can subscribe to. */
 export type Topic = (typeof topics)[number]
 
 /** Listener that is called synchronously after a change to the cluster state. */

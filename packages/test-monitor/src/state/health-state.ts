@@ -10,6 +10,7 @@ import type { OsdMapState } from './osdmap-state.js'
 import type { QuorumState } from './quorum-state.js'
 import type { OptionKinds } from '@cephwire/internal'
 
+/** Health of the cluster, as `ceph health` prints it. */
 export type HealthStatus = 'HEALTH_OK' | 'HEALTH_WARN' | 'HEALTH_ERR'
 /** Severity of a health check. HEALTH_OK marks an informational check. */
 export type HealthSeverity = HealthStatus

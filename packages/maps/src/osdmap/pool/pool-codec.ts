@@ -136,6 +136,7 @@ export interface DerivedPoolJson {
   readonly options: Readonly<Record<string, string | JsonInteger>>
 }
 
+/** Fields that `PgPoolJson` does not take from `PoolFieldsJson`. */
 export type UnprintedPoolField =
   | ('peering_crush' | 'pgp_num' | 'pgp_num_target' | 'snaps' | 'properties' | 'opts' | 'nonprimary_shards')
   | ('shard_mapping' | 'ec_data_shard_count' | 'ec_coding_shard_count')

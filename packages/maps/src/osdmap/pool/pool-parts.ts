@@ -61,6 +61,7 @@ const hitSetType: WireType<HitSetType, string> = {
   zero: 'none'
 }
 
+/** JSON form of the hit set parameters of a pool. */
 export interface HitSetParamsJson {
   readonly type: string
   readonly false_positive_probability?: number

@@ -336,4 +336,5 @@ function mergeOf({ mergeEpochs: [lastEpochStarted, lastEpochClean] }: PgPoolEnco
 
 /** Codec for the fields of pg_pool_t, excluding the struct header and unknown trailing bytes. */
 export const pgPoolTable = new Table(fields, irregular, { v: LAST_IRREGULAR_V })
+/** JSON form of the wire fields of `pg_pool_t`. */
 export type PoolFieldsJson = FieldsJson<typeof fields>
