@@ -56,6 +56,15 @@ export class Keyring {
    *
    * @param options a number is ignored, so that `texts.map(Keyring.parse)` works
    * @throws KeyringError with the file and line. The error never quotes the keyring's content
+   * @example
+   * ```ts
+   * import { readFileSync } from 'node:fs'
+   * import { Keyring, parseAuthEntity } from '@cephwire/auth'
+   *
+   * const file = '/etc/ceph/ceph.client.admin.keyring'
+   * const keyring = Keyring.parse(readFileSync(file), { file })
+   * console.log(keyring.require(parseAuthEntity('client.admin'))) // prints the key's type, not its secret
+   * ```
    */
   static parse(text: string | Uint8Array, options: KeyringOptions | number = {}): Keyring {
     if (typeof options === 'number') options = {}

@@ -26,6 +26,13 @@ export interface Codec<T> {
  *
  * @param features Feature bits of the peer that will decode the bytes. Default: `CEPH_FEATURES_ALL`.
  * @throws CodecError if the value does not fit its wire type. The error's `path` names the field.
+ * @example
+ * ```ts
+ * import { encode, toHex } from '@cephwire/codec'
+ * import { list, u16 } from '@cephwire/codec/struct'
+ *
+ * console.log(toHex(encode(list(u16), [1, 2]))) // 0200000001000200
+ * ```
  */
 export function encode<T>(
   codec: Pick<Codec<T>, 'encode'>,
@@ -60,6 +67,13 @@ const MAX_CACHED_WRITER_BYTES = 1024
  *
  * @throws CodecError if the bytes are not a valid encoding; {@link TrailingBytesError} if bytes are left over
  * @throws TypeError if `bytes` is not binary, or an option is unknown
+ * @example
+ * ```ts
+ * import { decode, fromHex } from '@cephwire/codec'
+ * import { list, u16 } from '@cephwire/codec/struct'
+ *
+ * console.log(decode(list(u16), fromHex('02000000 0100 0200'))) // [ 1, 2 ]
+ * ```
  */
 export function decode<T>(
   codec: Pick<Codec<T>, 'decode'>,

@@ -161,6 +161,14 @@ export async function findSubvolume(
  * @throws ConfigError for a Ceph option that this client cannot follow, such as another client_snapdir
  * @throws CephFsTimeoutError if no MDS is active; TypeError or RangeError for an invalid option; the errors of
  *   mon-client's `connect()`
+ * @example
+ * ```ts
+ * import { connect } from '@cephwire/fs'
+ *
+ * const fs = await connect() // finds ceph.conf and the keyring, and uses the default file system
+ * console.log(await fs.readdir('/'))
+ * await fs.close()
+ * ```
  */
 export async function connect(options: CephFsOptions = {}): Promise<CephFs> {
   checkOptions(options, optionKinds, 'connect')

@@ -67,6 +67,17 @@ function checkConnectInit(init: ConnectInit): void {
  * @returns a connection that is ready for messages
  * @throws MessengerError if the dial or the handshake fails; TypeError or RangeError for an invalid option, for an address
  *   that is neither `v2:` nor `v1:`, or if `dial` returns no stream; the authenticator's error; the signal's reason
+ * @example
+ * ```ts
+ * import { cephx, parseAuthEntity, parseKey } from '@cephwire/auth'
+ * import { parseEntityAddr } from '@cephwire/codec'
+ * import { connect } from '@cephwire/messenger'
+ *
+ * const authenticator = cephx({ entity: parseAuthEntity('client.admin'), key: parseKey(process.env.ADMIN_KEY ?? '') })
+ * const connection = await connect({ addr: parseEntityAddr('v2:127.0.0.1:3300/0'), authenticator })
+ * console.log(connection.protocol, await connection.keepalive2()) // msgr2.1, and the round trip in ms
+ * await connection.close()
+ * ```
  */
 export async function connect(init: ConnectInit): Promise<Connection> {
   init = readOptions(init, connectKinds, 'connect')

@@ -28,6 +28,14 @@ const givenOptions = new WeakMap<MonClient, MonClientOptions>()
  * @throws ConfigError or KeyringError for an invalid file or environment variable
  * @throws AuthError if the cluster rejects the credentials
  * @throws MonHuntError if no monitor accepts a session; MonTimeoutError; the signal's reason
+ * @example
+ * ```ts
+ * import { connect } from '@cephwire/mon-client'
+ *
+ * const mon = await connect() // finds ceph.conf and the keyring, or takes { monHost, key }
+ * console.log(mon.fsid)
+ * await mon.close()
+ * ```
  */
 export async function connect(options: MonClientOptions = {}): Promise<MonClient> {
   options = copyOptions(options)

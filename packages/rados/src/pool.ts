@@ -390,6 +390,17 @@ export class Pool {
   /**
    * Watches an object for notifications. The watch survives OSD failures and reconnects, and then yields `{ kind: 'gap' }`.
    * `timeout` applies to the registration, and `signal` ends the watch. Implements `rados_watch3()`.
+   * @example
+   * ```ts
+   * import { connect } from '@cephwire/rados'
+   *
+   * const rados = await connect()
+   * const pool = await rados.openPool('data')
+   * const watch = pool.watch('greeting')
+   * console.log((await watch.next()).value) // waits for: rados -p data notify greeting hello
+   * await watch.close()
+   * await rados.close()
+   * ```
    */
   watch(oid: string, options?: OpOptions): Watch {
     options = readOptions(options, schemas.opKinds, 'pool.watch')

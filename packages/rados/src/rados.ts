@@ -93,6 +93,15 @@ const invalidOption = (option: string, message: string): Error =>
  * Connects to a cluster, to read and write objects. Implements `rados_connect()`.
  *
  * @throws TypeError or RangeError for an invalid option; the errors of mon-client's `connect()`
+ * @example
+ * ```ts
+ * import { connect } from '@cephwire/rados'
+ *
+ * const rados = await connect() // finds ceph.conf and the keyring
+ * const pool = await rados.openPool('data')
+ * console.log(await pool.read('greeting', 'utf8'))
+ * await rados.close()
+ * ```
  */
 export async function connect(options: RadosOptions = {}): Promise<Rados> {
   if (options instanceof MonClient) throw invalidOption('mon', 'a MonClient is an option: write connect({ mon })')

@@ -59,6 +59,16 @@ const initPoolKinds = { ...opKinds, force: 'boolean' } as const satisfies Option
  *
  * The `timeout` option limits each wait for an OSD or for the owner of the exclusive lock. Invalid arguments or options cause a TypeError or
  * a RangeError.
+ * @example
+ * ```ts
+ * import { connect } from '@cephwire/rados'
+ * import { Rbd } from '@cephwire/rbd'
+ *
+ * const rados = await connect()
+ * const image = await new Rbd(rados).open('vms/web') // read-only
+ * console.log(image.size, await image.read({ offset: 0, length: 512 }))
+ * await rados.close()
+ * ```
  */
 export class Rbd {
   /** API for image groups and their snapshots, the counterpart of `rbd group`. */

@@ -358,6 +358,17 @@ const hostText = (host: string): string => (host.includes(':') ? `[${host}]` : h
  *
  * @throws TypeError or RangeError for an invalid option
  * @throws TestMonitorError if a port is in use
+ * @example
+ * ```ts
+ * import { connect } from '@cephwire/mon-client'
+ * import { createTestCluster } from '@cephwire/test-monitor'
+ *
+ * const cluster = await createTestCluster()
+ * const mon = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
+ * console.log((await mon.command('health')).text()) // HEALTH_OK
+ * await mon.close()
+ * await cluster.close()
+ * ```
  */
 export async function createTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   checkClusterOptions(options, 'createTestCluster')

@@ -294,6 +294,17 @@ function openConnectionSecret(sealed: Uint8Array, key: CryptoKey): Uint8Array {
  * succeeds.
  *
  * @throws AuthError if `wantKeys` contains an invalid service id
+ * @example
+ * ```ts
+ * import { cephx, parseAuthEntity, parseKey } from '@cephwire/auth'
+ * import { parseEntityAddr } from '@cephwire/codec'
+ * import { connect } from '@cephwire/messenger'
+ *
+ * const authenticator = cephx({ entity: parseAuthEntity('client.admin'), key: parseKey(process.env.ADMIN_KEY ?? '') })
+ * const connection = await connect({ addr: parseEntityAddr('v2:127.0.0.1:3300/0'), authenticator })
+ * console.log(`Authenticated as client.${connection.globalId}`)
+ * await connection.close()
+ * ```
  */
 export function cephx(init: CephxInit): CephxAuthenticator {
   checkOptions(

@@ -170,6 +170,15 @@ class Versioned<F extends Fields> {
  *
  * A changed copy is also encoded in that version, without the `since()` fields of later ones. To set such a field, remove
  * `encoding`: `{ ...value, added: 1, encoding: undefined }`.
+ * @example
+ * ```ts
+ * import { decode, encode } from '@cephwire/codec'
+ * import { struct, u32 } from '@cephwire/codec/struct'
+ *
+ * const extent = struct({ v: 1, compat: 1 }, { offset: u32, length: u32 })
+ * const bytes = encode(extent, { offset: 4096, length: 512 })
+ * console.log(decode(extent, bytes).offset) // 4096
+ * ```
  */
 export function struct<F extends Fields>(head: StructHead<FieldsValue<F>>, fields: F): StructType<F> {
   const versioned = new Versioned(head, fields)

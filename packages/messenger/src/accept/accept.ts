@@ -49,6 +49,17 @@ function readAcceptInit(given: AcceptInit): InternalAcceptInit {
  *   global_id is `connection.globalId`
  * @throws MessengerError, the authenticator's error, the signal's reason, or a TypeError or RangeError for an invalid option.
  *   The transport is destroyed in each case
+ * @example
+ * ```ts
+ * import { socketTransport } from '@cephwire/messenger'
+ * import { accept, remoteAddr, type AcceptInit } from '@cephwire/messenger/accept'
+ * import type { Socket } from 'node:net'
+ *
+ * function onSocket(socket: Socket, init: AcceptInit): void {
+ *   const transport = socketTransport(socket, remoteAddr(socket, 'msgr2'))
+ *   accept(transport, init).then(connection => connection.close(), console.error) // a wrong key rejects
+ * }
+ * ```
  */
 export async function accept(transport: Transport, init: AcceptInit): Promise<Connection> {
   if (!isTransport(transport)) {
