@@ -16,11 +16,11 @@ const sh = (line: string): string => execSync(line, { cwd: root, env, encoding: 
 describe('the quick start in a clone', () => {
   const cleanups: (() => unknown)[] = []
   let gitStatus: string
-  let addrWithoutCephx: string
+  let address: string
 
   /** Starts a cluster in memory, and returns the address of a monitor. */
-  async function startCluster(dir: string, ...flags: string[]): Promise<string> {
-    const args = ['test-monitor', '--dir', dir, ...flags]
+  async function startCluster(dir: string): Promise<string> {
+    const args = ['test-monitor', '--dir', dir]
     const child = spawn('node_modules/.bin/cephwire', args, { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] })
     const closed = once(child, 'close')
     cleanups.unshift(() => child.kill('SIGINT') && closed)
@@ -34,8 +34,7 @@ describe('the quick start in a clone', () => {
       cleanups.push(() => rmSync(path, { recursive: true, force: true }))
     }
     gitStatus = sh('git status --porcelain')
-    await startCluster('demo')
-    addrWithoutCephx = await startCluster('demo/none', '--empty', '--auth', 'none')
+    address = await startCluster('demo')
   })
   after(async () => {
     for (const cleanup of cleanups) await cleanup()
@@ -48,7 +47,7 @@ describe('the quick start in a clone', () => {
   for (const [i, program] of programsOf(readFileSync(join(root, 'README.md'), 'utf8')).entries()) {
     it(`program ${i + 1} of the README runs as first.mjs`, () => {
       writeFileSync(join(root, 'first.mjs'), program)
-      expect(sh(`node first.mjs ${program.includes('authNone') ? addrWithoutCephx : ''}`)).not.to.equal('')
+      expect(sh(`node first.mjs ${program.includes('process.argv') ? address : ''}`)).not.to.equal('')
     })
   }
 

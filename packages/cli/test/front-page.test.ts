@@ -10,34 +10,31 @@ const programs = programsOf(readFileSync(new URL('../../../README.md', import.me
 describe('The programs of README.md', () => {
   const path = temporaryDirectory()
   let demo: TestCluster
-  let withoutCephx: TestCluster
   let conf: string
 
   before(async () => {
     demo = await createTestCluster({ monitors: 1, osds: 3, managers: 1, sampleData: true })
-    withoutCephx = await createTestCluster({ monitors: 1, auth: 'none' })
     mkdirSync(path('demo'))
     conf = await demo.writeConf(path('demo'))
   })
-  after(() => Promise.all([demo.close(), withoutCephx.close()]))
+  after(() => demo.close())
 
-  /** The programs by a call that only one of them has, each with its expected output and its argument. */
-  const cases: readonly (readonly [call: string, output: RegExp, argument?: () => string])[] = [
+  /** The programs by a call that only one of them has, each with its expected output and its arguments. */
+  const cases: readonly (readonly [call: string, output: RegExp, getArgs?: () => string[]])[] = [
     ['watch.osdmap', /\nosdmap \d+\nrbd 3 32\n/],
     ['new Rbd', /^hello\n268435456 <Buffer /],
     ['struct', /^4096 512\n$/],
-    ['keepalive2', /^msgr2\.1 [\d.]+\n$/, () => /v2:[^,\]]+/.exec(withoutCephx.monHost)![0]],
-    ['Keyring.parse', /^2\n$/, () => path('demo/keyring')]
+    ['keepalive2', /^msgr2\.1 [\d.]+\n$/, () => [/v2:[^,\]]+/.exec(demo.monHost)![0], path('demo/keyring')]]
   ]
 
   it('every program in README.md has a test', () => {
     expect(programs).to.have.lengthOf(cases.length)
   })
 
-  for (const [call, output, argument] of cases) {
+  for (const [call, output, getArgs] of cases) {
     it(`the example of README.md with ${call}() prints the documented output`, async () => {
       const program = programs.find(text => text.includes(`${call}(`))!
-      const args = argument === undefined ? [] : [argument()]
+      const args = getArgs?.() ?? []
       const { code, stdout, stderr } = await runProgram(program, { args, env: { CEPH_CONF: conf } }).ended
       expect([code, stderr]).to.deep.equal([0, ''])
       expect(stdout).to.match(output)
