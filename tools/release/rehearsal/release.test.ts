@@ -1,4 +1,4 @@
-import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
@@ -184,6 +184,25 @@ describe('a release', function () {
 
   it('a program works if each package has its own copies of the dependencies that are not peers', async () => {
     expect(await consumers[0]!.runWithNestedCopies()).to.equal(EXPECTED_OUTPUT)
+  })
+
+  it('a version plan, made as CONTRIBUTING.md describes, names cephwire although only a library has changed', async () => {
+    const guide = readFileSync(join(copy, 'CONTRIBUTING.md'), 'utf8')
+    const commands = [...new Set(guide.match(/npx nx release plan( --[\w=-]+)*/g))]
+    expect(commands).to.have.lengthOf(1)
+    const source = 'packages/messages/src/maps.ts'
+    const plans = join(copy, '.nx/version-plans')
+    try {
+      append(source, '// A fix.')
+      // These arguments replace the answers to the prompts.
+      await succeed(copy, 'sh', '-c', `${commands[0]!} patch --message=Fixes. --projects=cephwire,@cephwire/messages`)
+      const plan = readFileSync(join(plans, readdirSync(plans)[0]!), 'utf8')
+      expect(plan).to.match(/^cephwire: patch$/m)
+      expect(plan).to.match(/^['"]@cephwire\/messages['"]: patch$/m)
+    } finally {
+      await git('restore', source)
+      rmSync(plans, { recursive: true, force: true })
+    }
   })
 
   it('a patch release of codec publishes only codec', async () => {
