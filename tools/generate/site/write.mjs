@@ -79,6 +79,20 @@ const nameOfDestructured = ({ type }) =>
     /[A-Z][a-z]+$/.exec(type.name)?.[0].toLowerCase()) ||
   'fields'
 
+/**
+ * Returns the comment for an export without its own: that of the original for a re-export, and that of the value for a type
+ * with the same name, such as a message or a set of constants.
+ * @param {import('typedoc').DeclarationReflection} exported
+ */
+function borrowedComment(exported) {
+  const { name, parent } = exported.isReference() ? exported.getTargetReflectionDeep() : exported
+  const siblings = parent?.isDeclaration() ? (parent.children ?? []) : []
+  return siblings
+    .filter(sibling => sibling.name === name && sibling !== exported)
+    .map(({ comment, signatures }) => comment ?? signatures?.[0]?.comment)
+    .find(comment => comment !== undefined)
+}
+
 const scratch = mkdtempSync(join(tmpdir(), 'cephwire-site-'))
 process.once('exit', () => rmSync(scratch, { recursive: true, force: true }))
 const entries = entryPoints().filter(isPublic)
@@ -88,7 +102,7 @@ const app = await Application.bootstrap({
   tsconfig: join(import.meta.dirname, 'tsconfig.json'),
   readme: copyPage('README.md', scratch),
   projectDocuments: Object.entries(groups).flatMap(([group, each]) => each.map(page => copyPage(page, scratch, group))),
-  groupOrder: ['Guides', 'Packages', 'Modules', '*', 'Project'],
+  groupOrder: ['Guides', 'Packages', 'Modules', 'Functions', 'Classes', '*', 'Project'],
   navigation: { includeGroups: true, includeFolders: false },
   navigationLinks: { GitHub: REPOSITORY },
   headings: { readme: false },
@@ -100,7 +114,9 @@ const app = await Application.bootstrap({
   externalSymbolLinkMappings: { '@types/node': { '*': '#' } },
   excludeInternal: true,
   excludePrivate: true,
-  disableSources: true,
+  useFirstParagraphOfCommentAsSummary: true,
+  customCss: join(import.meta.dirname, 'site.css'),
+  sourceLinkTemplate: `${REPOSITORY}/blob/{gitRevision}/{path}#L{line}`,
   // The build checks the types.
   skipErrorChecking: true,
   out: join(root, 'docs/api')
@@ -114,6 +130,15 @@ const names = new Map(entries.map(({ name, source }) => [moduleOf(source), name]
 for (const module of project.children ?? []) module.name = names.get(module.name) ?? module.name
 for (const parameter of project.getReflectionsByKind(ReflectionKind.Parameter)) {
   if (parameter.isParameter() && parameter.name === '__namedParameters') parameter.name = nameOfDestructured(parameter)
+}
+for (const exported of project.children?.flatMap(({ children = [] }) => children) ?? []) {
+  const comment = exported.comment ?? borrowedComment(exported)?.clone()
+  if (comment !== undefined) exported.comment = comment
+}
+// Members that are inherited from Node or JavaScript have no source in the repository.
+for (const reflection of Object.values(project.reflections)) {
+  if (!reflection.isDeclaration() && !reflection.isSignature()) continue
+  if (reflection.sources?.some(({ fullFileName }) => fullFileName.includes('/node_modules/'))) delete reflection.sources
 }
 app.validate(project)
 await app.generateOutputs(project)
