@@ -48,7 +48,7 @@ export const authHelloCodec = versioned(
 /**
  * Parses an entity name such as `client.admin`, `osd.3` or `mon.`.
  *
- * @throws AuthError if the text is not of the form TYPE.ID
+ * @throws AuthError if the text is not of the form `TYPE.ID`
  */
 export function parseAuthEntity(text: string): AuthEntity {
   try {

@@ -101,7 +101,7 @@ export class ConnectionContext implements ErrorContext {
     this.#onPhase = onPhase
   }
 
-  /** The protocol state. Most names are those of ProtocolV2.cc and ProtocolV1.cc. */
+  /** The protocol state. Most names are those of `ProtocolV2.cc` and `ProtocolV1.cc`. */
   get phase(): string {
     return this.#phase
   }

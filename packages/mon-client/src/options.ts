@@ -273,7 +273,7 @@ export interface ConfigEntity {
   /** Entity type: usually `client`, otherwise mon, osd, mds or mgr. */
   readonly type: string
   readonly id: string
-  /** Full name in the form TYPE.ID, such as `client.admin`. */
+  /** Full name in the form `TYPE.ID`, such as `client.admin`. */
   readonly name: string
 }
 

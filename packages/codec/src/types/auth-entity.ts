@@ -22,7 +22,7 @@ export interface AuthEntity {
  */
 export const authEntityCodec: WireType<AuthEntity, AuthEntity> = record({ type: u32, id: byteString })
 
-/** Formats an entity as TYPE.ID, such as `client.admin`. */
+/** Formats an entity as `TYPE.ID`, such as `client.admin`. */
 export function formatAuthEntity({ type, id }: AuthEntity): string {
   return `${entityTypeName(type)}.${id}`
 }
@@ -40,7 +40,7 @@ const unprintable = /[\s\p{C}]/u
  * Parses an entity name such as `client.admin` or `osd.3`. Only `mon.`, whose key all monitors share, may have an empty
  * id.
  *
- * @throws CodecError if the text is not TYPE.ID.
+ * @throws CodecError if the text is not `TYPE.ID`.
  */
 export function parseAuthEntity(text: string): AuthEntity {
   const dot = text.indexOf('.')

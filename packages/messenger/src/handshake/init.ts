@@ -109,7 +109,7 @@ export interface ConnectInit extends SessionInit {
   /** Opens the byte stream: any Duplex, a pair of web streams or a Transport. Default: TCP. */
   readonly dial?: Dial | undefined
   /**
-   * Called on each protocol state change with the state's name in ProtocolV2.cc or ProtocolV1.cc, from `CONNECTING`
+   * Called on each protocol state change with the state's name in `ProtocolV2.cc` or `ProtocolV1.cc`, from `CONNECTING`
    * (the dial) to `READY`. If the callback throws, the attempt fails.
    */
   readonly onPhase?: ((phase: string) => void) | undefined
