@@ -1,9 +1,18 @@
+import { setImmediate } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { everySplit, everyTruncation } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { FrameTooLargeError, Tag } from '@cephwire/messenger'
 import { FrameDecoder, crcOpen, crcSeal, encodeMessageV2, secureOpen, secureSeal } from '@cephwire/messenger/frames'
+import { createFakeClock } from '@cephwire/messenger/testing'
 import type { Frame, Open, Seal } from '@cephwire/messenger/frames'
+import { ConnectionContext, RecentFrames } from '../../src/error-context.js'
+import { FrameStream } from '../../src/frames/frame-stream.js'
 import { concat, limits, pattern, context } from '../support/bytes.js'
+
+setFlagsFromString('--expose-gc')
+const collectGarbage = runInNewContext('gc') as () => void
 
 const secret = pattern(64, 5)
 
@@ -110,4 +119,32 @@ describe('FrameDecoder', () => {
         .that.includes({ declared: 2000, tid: 7n })
     })
   }
+})
+
+describe('FrameStream', () => {
+  it('a handshake that arrives in single bytes is recorded whole for its signature, without retaining each chunk', async () => {
+    const handshake = pattern(5000)
+    const received: WeakRef<Uint8Array>[] = []
+    function next(): Promise<IteratorResult<Uint8Array>> {
+      const chunk = Uint8Array.of(handshake[received.length]!)
+      received.push(new WeakRef(chunk))
+      return Promise.resolve({ value: chunk })
+    }
+    const stream = new FrameStream({
+      transport: {
+        remote: { type: 'msgr2', nonce: 0, host: '10.0.0.1', port: 3300 },
+        chunks: { [Symbol.asyncIterator]: () => ({ next }) },
+        write: () => Promise.resolve(),
+        destroy: () => undefined
+      },
+      context: new ConnectionContext('x', new RecentFrames({ clock: createFakeClock(), capacity: 1 })),
+      limits
+    })
+    await stream.take(handshake.length)
+    // A WeakRef keeps its target until the end of the current task.
+    await setImmediate()
+    collectGarbage()
+    expect(received.filter(chunk => chunk.deref() !== undefined).length).to.be.below(1024)
+    expect(Uint8Array.from(stream.endPreAuth().received)).to.deep.equal(handshake)
+  })
 })
