@@ -11,7 +11,7 @@ const COUNTERS = Symbol.for('cephwire.rados.ids')
  * Returns the Unix time in microseconds, which is above the tids of earlier processes. Monitors that were restored from a backup
  * hand out the global_ids of those processes again.
  */
-function initialTid(): bigint {
+export function initialTid(): bigint {
   const now = Date.now()
   // The fake clock of a test may be set to a fraction of a millisecond, or to a time before 1970.
   return now > 0 ? BigInt(Math.floor(now)) * 1000n : 0n
