@@ -325,7 +325,7 @@ describe('node:net', () => {
       const src = new URL(`../../${name}/src/`, import.meta.url)
       return readdirSync(src, { recursive: true, encoding: 'utf8' })
         .filter(file => file.endsWith('.ts'))
-        .filter(file => /^(?!import type).*'node:net'/m.test(readFileSync(new URL(file, src), 'utf8')))
+        .filter(file => /^(?!( \* )?import type).*'node:net'/m.test(readFileSync(new URL(file, src), 'utf8')))
         .map(file => `${name}/${file.replaceAll('\\', '/')}`)
     })
     // The NBD server listens on a socket, and only its own entry point, @cephwire/rbd/nbd, loads it.
