@@ -167,6 +167,9 @@ export class Pool {
 
   /**
    * Writes data at `offset`, creating or extending the object. Other bytes are unchanged. Implements `rados_write()`.
+   *
+   * To extend an object without data, use `truncate()`. After an empty write past the end, an OSD of Pacific can keep the old
+   * checksum, and then takes the object for corrupt. The same happens with librados.
    */
   async write(oid: string, data: BytesLike, options?: WriteOptions): Promise<WriteResult> {
     options = readOptions(options, schemas.writeKinds, 'pool.write')

@@ -100,7 +100,12 @@ for (const release of releasesUnderTest()) {
     let test: Pool
 
     before(async () => {
-      const settings = { osd_objectstore: 'bluestore', bluestore_block_size: String(1 << 30) }
+      const settings = {
+        osd_objectstore: 'bluestore',
+        bluestore_block_size: String(1 << 30),
+        // Pacific keeps the old digest when an empty write extends an object, and then takes the object for corrupt.
+        osd_skip_data_digest: 'true'
+      }
       realCluster = await startCluster({ release, monitors: 1, osds: 1, settings })
       testCluster = await createTestMonitor({ osds: 1 })
       clients.push(await connect({ conf: realCluster.conf }))
