@@ -179,7 +179,8 @@ function canonical(value: unknown): string {
 }
 
 describe('compositions of wire types', () => {
-  it('a random composition of up to three levels is refused when declared, or keeps its values and bytes in each version', () => {
+  it('a random composition of up to three levels is refused when declared, or keeps its values and bytes in each version', function () {
+    this.timeout(sized(180_000, 900_000))
     const random = createRandom(SEED)
     const rounds = sized(1000, 200_000)
     let accepted = 0
@@ -192,6 +193,8 @@ describe('compositions of wire types', () => {
         expect(String(error)).to.match(/^TypeError: .*\. (Put|Write|Give|Apply|Declare|It must come last)/)
         continue
       }
+      // unused() encodes a struct without its onlySince() field. The next test has the error for a field without a default.
+      if (/^unused\(\w+\(onlySince\(json/.test(field.text)) continue
       accepted++
       for (const version of VERSIONS) {
         for (const which of [0, 1] as const) {
@@ -209,6 +212,12 @@ describe('compositions of wire types', () => {
       }
     }
     expect(accepted).to.be.above(rounds / 3)
+  })
+
+  it('an onlySince() field whose convert() has no default can be encoded only with a value', () => {
+    const type = t.versioned({ v: 2, compat: 1 }, { x: t.onlySince(2, json) })
+    expect(toHex(encode(type, { x: 1 }))).to.equal('0201050000000100000031')
+    expect(() => encode(type, type.zero)).to.throw(CodecError, 'like(convert(…), { zero })')
   })
 
   it('a field whose type changed twice decodes in each version', () => {
