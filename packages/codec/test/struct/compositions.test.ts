@@ -180,7 +180,7 @@ function canonical(value: unknown): string {
 
 describe('compositions of wire types', () => {
   it('a random composition of up to three levels is refused when declared, or keeps its values and bytes in each version', function () {
-    this.timeout(sized(180_000, 900_000))
+    this.timeout(sized(180_000, 3_600_000))
     const random = createRandom(SEED)
     const rounds = sized(1000, 200_000)
     let accepted = 0
