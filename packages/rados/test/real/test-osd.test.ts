@@ -51,7 +51,8 @@ const drawWrite = (): Step =>
   pick<Step>(
     ['create', { exclusive: pick(true, false) }],
     ['write', value(), { offset: pick(0, 2, 20) }],
-    ['writeFull', value()],
+    // Ceph ignores an empty writeFull of a removed object that still has clones.
+    ['writeFull', value() || 'full'],
     ['append', value()],
     ['writeSame', 'ab', extent()],
     ['zero', extent()],
