@@ -66,7 +66,8 @@ const types: Readonly<Record<string, OptionType>> = {
     option: 'mon_client_ping_timeout',
     // Ceph takes a negative timeout for none, and a fraction may be hexadecimal.
     texts: texts.filter(text => !/^-\d|^0x.*\./.test(text)),
-    read: ({ keepalive }) => keepalive.timeout / 1000
+    // The conversion to milliseconds and back can change the last bit of a large value.
+    read: ({ keepalive }) => Number((keepalive.timeout / 1000).toPrecision(15))
   },
   uuid: { option: 'fsid', texts: fc.oneof(words, uuids), read: ({ fsid }) => fsid }
 }
