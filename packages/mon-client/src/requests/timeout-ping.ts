@@ -39,6 +39,7 @@ export class TimeoutPing implements TimeoutExplainer {
   /** Clock time at which `#status` arrived. */
   #seenAt = -Infinity
   #pinging: AbortController | undefined
+  #hasEnded = false
   /** Resolves when the latest pings of all monitors have released their connections and timers. */
   settled: Promise<unknown> | undefined
 
@@ -80,8 +81,9 @@ export class TimeoutPing implements TimeoutExplainer {
     if (this.#status !== undefined && isInQuorum(this.#status)) this.#status = undefined
   }
 
-  /** Aborts the pings in flight when the client shuts down. */
+  /** Aborts the pings in flight when the client shuts down, and prevents new ones, for which `destroy()` would wait. */
   end(): void {
+    this.#hasEnded = true
     this.#pinging?.abort(new MonClientClosedError())
   }
 
@@ -110,6 +112,7 @@ export class TimeoutPing implements TimeoutExplainer {
   }
 
   #pingAll(): void {
+    if (this.#hasEnded) return
     this.#discardStatusInQuorum()
     this.#pinging?.abort(new MonSessionError('Superseded by a newer ping'))
     this.#pinging = new AbortController()
