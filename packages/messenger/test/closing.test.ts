@@ -145,4 +145,28 @@ describe('the end of a TCP connection', () => {
     // Writes to a socket whose descriptor has leaked would never fail.
     while (!socket.destroyed) await new Promise(resolve => socket.write('x', () => setImmediate(resolve)))
   })
+
+  it('a backlog reaches a peer that sends 200 keepalives and reads only after its own backlog is flushed', async () => {
+    socket.pause()
+    client.send(large)
+    const pings = Array.from({ length: 200 }, () => peer.keepalive2())
+    peer.send(large)
+    await peer.flushed()
+    socket.resume()
+    await Promise.all([...pings, client.close()])
+    expect(await client.closed).to.equal(undefined)
+  })
+
+  it('close() confirms the simultaneous close of a peer that has just sent 200 keepalives', async () => {
+    client.send(small)
+    peer.send(small)
+    // The client gets the keepalives in one chunk with the confirmation of its own close.
+    socket.cork()
+    const closing = client.close()
+    await nextMessage(peer)
+    const pings = Array.from({ length: 200 }, () => peer.keepalive2())
+    setImmediate(() => socket.uncork())
+    await Promise.all([...pings, closing, peer.close()])
+    expect([await client.closed, await peer.closed]).to.deep.equal([undefined, undefined])
+  })
 })

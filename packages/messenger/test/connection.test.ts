@@ -226,16 +226,40 @@ describe('Connection', () => {
       await connection.close()
     })
 
-    it('concurrent keepalive2() calls use distinct stamps and each resolves on its own ack', async () => {
+    it('concurrent keepalive2() calls use distinct stamps and an ack resolves its own call and the earlier calls', async () => {
       const { server, connection } = await readySession()
       const settled: number[] = []
       const pings = [0, 1, 2].map(i => connection.keepalive2().then(() => settled.push(i)))
       const stamps: Uint8Array[] = []
       for (let i = 0; i < 3; i++) stamps.push((await server.read(Tag.Keepalive2)).segments[0]!)
-      for (const i of [2, 0, 1]) await server.frame(Tag.Keepalive2Ack, [stamps[i]!])
+      await server.frame(Tag.Keepalive2Ack, [stamps[1]!])
+      await nextTurn()
+      expect(settled).to.deep.equal([0, 1])
+      for (const i of [0, 2]) await server.frame(Tag.Keepalive2Ack, [stamps[i]!])
       await Promise.all(pings)
-      expect(settled).to.deep.equal([2, 0, 1])
       await connection.close()
+    })
+
+    it('an ack of an unknown stamp resolves no keepalive2() call, whether the stamp is earlier or later', async () => {
+      const { server, connection } = await readySession({ connect: { clock: createFakeClock(5000) } })
+      const ping = rejection(connection.keepalive2(), ConnectionClosedError)
+      for (const sec of [4, 6]) await server.frame(Tag.Keepalive2Ack, [encode(utimeCodec, { sec, nsec: 0 })])
+      await nextTurn()
+      connection.destroy()
+      await ping
+    })
+
+    it('keepalive2() resolves if the peer acks only a later call, which was aborted', async () => {
+      const { server, connection } = await readySession({ connect: { clock: createFakeClock() } })
+      const abort = new AbortController()
+      const first = connection.keepalive2()
+      const second = rejection(connection.keepalive2({ signal: abort.signal }))
+      abort.abort()
+      await second
+      await server.read(Tag.Keepalive2)
+      await server.frame(Tag.Keepalive2Ack, (await server.read(Tag.Keepalive2)).segments)
+      expect(await first).to.equal(0)
+      connection.destroy()
     })
 
     it('keepalive2() rejects with the abort reason of a signal aborted before or during the call', async () => {

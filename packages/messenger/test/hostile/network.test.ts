@@ -6,9 +6,9 @@ import { encode, parseEntityAddr, utimeCodec } from '@cephwire/codec'
 import { ConnectionFaultError, Tag, connect } from '@cephwire/messenger'
 import { createFakeClock, transportPair } from '@cephwire/messenger/testing'
 import type { AddressInfo, Socket } from 'node:net'
-import type { Connection, MessengerError } from '@cephwire/messenger'
+import type { Connection, Keepalive2Options, MessengerError } from '@cephwire/messenger'
 import { scriptedAuthenticator } from '../support/authenticators.js'
-import { attack, readySession, scriptedSession } from '../support/attack.js'
+import { attack, nextMessage, readySession, scriptedSession } from '../support/attack.js'
 import { pattern } from '../support/bytes.js'
 import { ScriptedServer, target } from '../support/scripted-server.js'
 import { stallable } from '../support/stalled-transport.js'
@@ -19,7 +19,8 @@ const nextTurn = (): Promise<void> => new Promise(resolve => setImmediate(resolv
 
 /** Establishes a session over a transport whose writes can be stalled. */
 async function stallableSession(
-  clock = createFakeClock()
+  clock = createFakeClock(),
+  keepalive2?: Keepalive2Options
 ): Promise<{ connection: Connection; server: ScriptedServer; stalled: Stalled }> {
   const [client, peer] = transportPair(target)
   const stalled = stallable(client)
@@ -29,6 +30,7 @@ async function stallableSession(
     authenticator: scriptedAuthenticator(),
     preferredModes: [1],
     clock,
+    keepalive2,
     dial: () => Promise.resolve(stalled.transport)
   })
   await server.upTo('ready')
@@ -126,7 +128,7 @@ describe('hostile networks', () => {
     expect(clock.sleepers).to.equal(0)
   })
 
-  it('applies backpressure to a peer that floods KEEPALIVE2 without reading the acks', async () => {
+  it('a peer that floods KEEPALIVE2 and reads nothing gets a bounded number of acks, and its messages are still read', async () => {
     const { connection, server, stalled } = await stallableSession()
     stalled.stall()
     const stamp = encode(utimeCodec, { sec: 1, nsec: 0 })
@@ -134,8 +136,23 @@ describe('hostile networks', () => {
     await nextTurn()
     await nextTurn()
     expect(connection.bufferedBytes + stalled.handedOver).to.be.lessThan(100 * 44)
-    expect(connection.state).to.equal('ready')
+    await server.message({ type: 7 }, 1n)
+    expect(await nextMessage(connection)).to.include({ type: 7 })
     connection.destroy()
+  })
+
+  it('the keepalive timeout ends the connection to a peer that floods KEEPALIVE2 and reads nothing', async () => {
+    const clock = createFakeClock()
+    const { connection, server, stalled } = await stallableSession(clock, { interval: 1000, timeout: 3000 })
+    stalled.stall()
+    const ping = rejection(connection.keepalive2(), ConnectionFaultError)
+    for (let sec = 0; sec < 3; sec++) {
+      for (let nsec = 0; nsec < 100; nsec++) await server.frame(Tag.Keepalive2, [encode(utimeCodec, { sec, nsec })])
+      await nextTurn()
+      await clock.advance(1000)
+    }
+    expect(connection.state).to.equal('closed')
+    expect((await ping).message).to.include('KEEPALIVE2 unanswered')
   })
 
   for (const [interval, timeout] of [
