@@ -16,10 +16,16 @@ import type { KeyringErrorOptions } from './errors.js'
 export function parseKey(text: string | Uint8Array, options: KeyringErrorOptions | number = {}): CryptoKey {
   const location = typeof options === 'number' ? {} : options
   checkOptions(location, { file: 'string', line: 'size', missingEntity: 'string', cause: 'any' }, 'parseKey')
-  const digits = trim(typeof text === 'string' ? new TextEncoder().encode(text) : text)
+  const input = typeof text === 'string' ? new TextEncoder().encode(text) : text
+  if (input.includes(OPEN)) throw new KeyringError(KEYRING_MESSAGE, { ...location, reason: 'wrong-kind' })
+  return parseKeyValue(input, location)
+}
+
+/** Parses a key like `parseKey()`, for a value that cannot be a whole keyring: the value after `key =` in a keyring. */
+export function parseKeyValue(value: Uint8Array, location: KeyringErrorOptions): CryptoKey {
+  const digits = trim(value)
   const invalid = (message: string): KeyringError => new KeyringError(message, { ...location, reason: 'invalid-key' })
   if (digits.length === 0) throw invalid('The key is empty')
-  if (digits.includes(OPEN)) throw new KeyringError(KEYRING_MESSAGE, { ...location, reason: 'wrong-kind' })
   const bytes = decodeBase64(digits)
   if (bytes === undefined) throw invalid('The key is not valid base64')
   try {

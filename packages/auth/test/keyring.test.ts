@@ -163,6 +163,7 @@ describe('Keyring.parse()', () => {
       2,
       'The key is encoded in base64 twice: decode it once'
     ],
+    ['a key that runs into the next section', section(`key = ${KEY}[client.b]`), 2, 'The key is not valid base64'],
     ['a bare key in a section', section(KEY), 2, 'Unknown entry: expected key or caps'],
     ['an unpadded bare key in a section', section(KEY.replaceAll('=', '')), 2, 'Expected a [section] or NAME = VALUE'],
     ['a key as the section name', `[${KEY}]`, 1, 'The [section] name is not a valid entity name'],
