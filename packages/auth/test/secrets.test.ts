@@ -100,7 +100,7 @@ describe('secrets', () => {
     expect(authorizer).to.be.instanceOf(Authorizer)
     const service = cephxService({ tickets: store, service: ServiceId.Osd, clock })
     service.start()
-    const values = { key, ticket, store, authorizer, service, reclaim: mutable(store).reclaim(0), clone: store.clone() }
+    const values = { key, ticket, store, authorizer, service, reclaim: mutable(store).reclaim(), clone: store.clone() }
     for (const [name, value] of Object.entries(values)) expectNoCanary(name, value)
     const base64 = key.toBase64()
     for (const text of [`[client.admin]\nkey = ${base64}`, Buffer.from(`[client.admin]\nkey = ${base64}`)]) {

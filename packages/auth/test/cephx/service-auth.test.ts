@@ -195,4 +195,14 @@ describe('an embedded daemon', () => {
     renew(session, authenticator)
     expect(authenticator.tickets.valid(ServiceId.Mgr, mon.clock.now())).to.not.equal(undefined)
   })
+
+  it('a renewal presents the AUTH ticket that has just expired, and gets a new ticket', async () => {
+    const mon = createMon()
+    const authenticator = cephx({ entity: admin, key: mon.key, clock: mon.clock })
+    const { session } = authenticated(mon, authenticator)
+    await mon.clock.advance(73 * 3600_000)
+    expect(authenticator.tickets.valid(ServiceId.Auth, mon.clock.now())).to.equal(undefined)
+    renew(session, authenticator)
+    expect(authenticator.tickets.valid(ServiceId.Auth, mon.clock.now())).to.not.equal(undefined)
+  })
 })

@@ -39,7 +39,7 @@ describe('TicketStore', () => {
   it('a new TicketStore has global_id 0 and nothing to reclaim or renew', () => {
     const store = new TicketStore()
     expect(store.globalId).to.equal(0n)
-    expect(mutable(store).reclaim(0)).to.equal(undefined)
+    expect(mutable(store).reclaim()).to.equal(undefined)
     expect(store.nextRenewal(0)).to.equal(undefined)
     expect(store.needsRenewal(0)).to.deep.equal([])
     expect(store.needsRenewal(0, [ServiceId.Auth])).to.deep.equal([ServiceId.Auth])
@@ -57,13 +57,12 @@ describe('TicketStore', () => {
     expect(store.needsRenewal(54 * HOUR)).to.deep.equal([ServiceId.Auth])
   })
 
-  it('valid() and reclaim() return undefined for an expired ticket', () => {
+  it('valid() returns undefined for an expired ticket, which reclaim() still offers', () => {
     const store = new TicketStore()
     mutable(store).authenticated(5n, [ticket(ServiceId.Auth)])
     expect(store.valid(ServiceId.Auth, HOUR - 1)).to.equal(store.get(ServiceId.Auth))
     expect(store.valid(ServiceId.Auth, HOUR)).to.equal(undefined)
-    expect(mutable(store).reclaim(HOUR - 1)!.globalId).to.equal(5n)
-    expect(mutable(store).reclaim(HOUR)).to.equal(undefined)
+    expect(mutable(store).reclaim()).to.include({ globalId: 5n, ticket: store.get(ServiceId.Auth) })
   })
 
   it('forgetServices() keeps only the AUTH ticket and the global_id', () => {

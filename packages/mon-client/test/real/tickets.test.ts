@@ -54,19 +54,48 @@ for (const release of releasesUnderTest().filter(release => release === 'pacific
       await status
       expect(states.map(({ state }) => state)).to.deep.equal(['have_session', 'closed'])
     })
+  })
+}
 
-    it('the client opens a new session when the tickets expired while the process was suspended', async () => {
-      const { globalId } = client
-      await client.command('fsid')
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 8500)
-      const result = client.command('fsid')
-      while (states.length < 3) await sleep(10)
-      expect((await result).code).to.equal(0)
-      expect((await client.command('fsid')).code).to.equal(0)
-      expect(client.globalId).not.to.equal(globalId)
-      const [, lost, regained] = states
-      expect((lost as { cause: Error }).cause.message).to.equal('The ticket has expired')
-      expect(regained).to.include({ state: 'have_session', globalId: client.globalId })
+for (const release of releasesUnderTest()) {
+  describeWithCeph(`expired AUTH tickets (${release})`, { release }, () => {
+    let cluster: Cluster
+
+    afterEach(() => cluster.stop())
+
+    /** Suspends a client on msgr2 and one on msgr1. Returns for each whether its next session has the same global_id. */
+    async function keepGlobalIds(suspendedMs: number): Promise<boolean[]> {
+      const modes = ['secure', 'legacy'] as const
+      const clients = await Promise.all(modes.map(msMode => connect({ conf: cluster.conf, msMode })))
+      try {
+        const outcomes = clients.map(async client => {
+          const { globalId } = client
+          for await (const status of client.watchState()) {
+            if (status.state === 'have_session') continue
+            expect(status).to.have.nested.property('cause.message', 'The ticket has expired')
+            break
+          }
+          await client.command('fsid')
+          return client.globalId === globalId
+        })
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, suspendedMs)
+        await Promise.all(clients.map(client => client.command('fsid')))
+        return await Promise.all(outcomes)
+      } finally {
+        await Promise.all(clients.map(client => client.close()))
+      }
+    }
+
+    it('a client that was suspended beyond the lifetime of its ticket opens a new session with the same global_id', async () => {
+      cluster = await startCluster({ release, monitors: 1 })
+      // The rotating secrets already exist, and keep their lifetime of days.
+      await cluster.configure('mon', 'auth_mon_ticket_ttl', 2)
+      expect(await keepGlobalIds(2500)).to.deep.equal([true, true])
+    })
+
+    it('a client that was suspended until the secret of its ticket is gone opens a new session with a new global_id', async () => {
+      cluster = await startCluster({ release, monitors: 1, settings: { ...TTL, auth_mon_ticket_ttl: '2' } })
+      expect(await keepGlobalIds(9000)).to.deep.equal([false, false])
     })
   })
 }

@@ -44,6 +44,44 @@ describe('A client whose mon_host has only msgr1 addresses', () => {
   })
 })
 
+describe('A client whose AUTH ticket expires during an outage', () => {
+  const TTL_MS = 60_000
+  let world: SmallWorld
+
+  beforeEach(async () => {
+    world = await SmallWorld.start(3, { authTicketTtl: TTL_MS })
+  })
+  afterEach(() => world.end())
+
+  async function outlastTicket(): Promise<void> {
+    world.network.fault('partition')
+    world.network.reset()
+    await world.clock.advance(TTL_MS + 1000)
+    world.network.heal()
+  }
+
+  for (const msMode of ['secure', 'legacy'] as const) {
+    it(`the client keeps its global_id if the monitors accept its expired ticket, in mode ${msMode}`, async () => {
+      const client = await world.clock.run(world.connect({ msMode }))
+      const { globalId } = client
+      await outlastTicket()
+      await world.clock.run(client.command('fsid'))
+      expect(client.globalId).to.equal(globalId)
+      await world.clock.run(client.close())
+    })
+
+    it(`the client comes back with a new global_id if the monitors refuse its expired ticket, in mode ${msMode}`, async () => {
+      const client = await world.clock.run(world.connect({ msMode }))
+      const { globalId } = client
+      await outlastTicket()
+      world.cluster.expireTickets()
+      await world.clock.run(client.command('fsid'))
+      expect(client.globalId).not.to.be.oneOf([0n, globalId])
+      await world.clock.run(client.close())
+    })
+  }
+})
+
 describe('A client without cephx', () => {
   const config = { no_config_file: 'true', auth_client_required: 'none' }
 
