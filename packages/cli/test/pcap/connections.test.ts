@@ -1,9 +1,13 @@
+import { encode } from '@cephwire/codec'
+import { ConMode, Tag } from '@cephwire/messenger'
+import { authDoneCodec, crcSeal } from '@cephwire/messenger/frames'
 import { expect } from 'chai'
 import { Connections } from '../../src/pcap/connections.js'
 import { segmentOf } from '../../src/pcap/segment.js'
 import { banner, commandFrame, connection } from '../support/conversation.js'
 import { packet } from '../support/packets.js'
 import type { Segment } from '../../src/pcap/segment.js'
+import type { Side } from '../support/packets.js'
 
 /** Returns the segments of a connection whose client uses the given port. */
 function segmentsFrom(port: number, fields: Parameters<typeof connection>[0]): Segment[] {
@@ -41,5 +45,18 @@ describe('Connections', () => {
       ['10.0.0.1:1003', 'frame']
     ])
     expect(connections.cephConnectionCount).to.equal(3)
+  })
+
+  it('Connections.push() decodes an AUTH_DONE with 1 MB of tickets, as the client does', () => {
+    const done = encode(authDoneCodec, { globalId: 1n, conMode: ConMode.Secure, payload: new Uint8Array(1_000_000) })
+    const frame = Buffer.concat(crcSeal(1).seal(Tag.AuthDone, [done]))
+    const payloads: [Side, Uint8Array][] = [
+      ['client', banner],
+      ['server', banner]
+    ]
+    for (let at = 0; at < frame.length; at += 60_000) payloads.push(['server', frame.subarray(at, at + 60_000)])
+    const connections = new Connections()
+    const captured = segmentsFrom(1001, payloads).flatMap(segment => connections.push(segment))
+    expect(captured[2]!.event).to.include({ kind: 'frame', name: 'AUTH_DONE' })
   })
 })

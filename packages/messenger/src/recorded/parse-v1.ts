@@ -4,15 +4,8 @@
 */
 import { CephFeature, EntityType, haveFeature } from '@cephwire/codec'
 import { BannerError, FrameIntegrityError, UnexpectedFrameError } from '../errors.js'
-import {
-  ADDR_BYTES,
-  BANNER,
-  TagV1,
-  checkAuthorizerLen,
-  protocolVersion,
-  tagV1Name,
-  controlPayloadBytes
-} from '../v1/frames.js'
+import { checkSize } from '../frames/frame.js'
+import { ADDR_BYTES, BANNER, TagV1, protocolVersion, tagV1Name, controlPayloadBytes } from '../v1/frames.js'
 import { MSG_HEADER_V1_BYTES, bodyBytesV1, decodeMessageV1, verifyHeaderV1 } from '../v1/message.js'
 import { take, takeBody } from './parser.js'
 import { msgConnectParser, msgConnectReplyParser, msgHeaderV1Parser } from './structs.js'
@@ -47,7 +40,7 @@ export function* parseV1(shared: SharedV1, owner: ParserOwner): Parser {
   yield* parseBanner(side === 'client' ? 1 : 2, owner)
   for (let reply = 0; reply !== TagV1.Ready && reply !== TagV1.Seq;) {
     const part = struct.decodeAt(yield* take(struct.span))
-    checkAuthorizerLen(part, owner.context)
+    checkSize('Authorizer', part.authorizerLen, 'maxControlBytes', owner.limits, owner.context)
     yield* take(part.authorizerLen)
     const lengths = [struct.span, part.authorizerLen]
     if ('tag' in part) {

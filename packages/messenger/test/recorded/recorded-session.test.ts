@@ -4,6 +4,7 @@ import { Tag } from '@cephwire/messenger'
 import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { FLAG_COMPRESSED, preambleCrc } from '../../src/frames/frame.js'
+import { ADDR_BYTES, BANNER } from '../../src/v1/frames.js'
 import { encodeMessageV1 } from '../../src/v1/message.js'
 import { concat } from '../support/bytes.js'
 import { readTranscript, transcriptNames } from '../support/replay.js'
@@ -66,6 +67,16 @@ describe('RecordedSession', () => {
       expect(parseCapture(bytes)).to.deep.equal(parseCapture(pieces))
     })
   }
+
+  it('RecordedSession parses a msgr1 authorizer with a large ticket, up to maxControlBytes', () => {
+    const parseConnect = (authorizerLen: number): string[] => {
+      const connect = Buffer.alloc(33 + authorizerLen)
+      connect.writeUInt32LE(authorizerLen, 28)
+      return parseCapture([['client', concat(BANNER, new Uint8Array(ADDR_BYTES), connect)]])
+    }
+    expect(parseConnect(65_536)).to.include('client CONNECT [33, 65536]')
+    expect(parseConnect(65_537).join()).to.include('maxControlBytes')
+  })
 
   it('RecordedSession skips a compressed frame without calling it malformed', () => {
     const compressed = Buffer.from(message(1n, 'one'))
