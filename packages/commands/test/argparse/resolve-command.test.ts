@@ -1,5 +1,6 @@
 import { custom, InvalidCommandError } from '@cephwire/commands'
 import { resolveCommand, parseDescriptions } from '@cephwire/commands/argparse'
+import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import type { CommandDescription, CommandInput } from '@cephwire/commands/argparse'
 
@@ -18,16 +19,8 @@ const described = (...commands: object[]): readonly CommandDescription[] =>
   parseDescriptions(JSON.stringify(Object.fromEntries(commands.map((command, i) => [`cmd${i}`, command]))))
 
 const cluster = described(brew, create, stat)
-function rejection(given: CommandInput): InvalidCommandError {
-  let error: unknown
-  try {
-    resolveCommand(given, cluster)
-  } catch (thrown) {
-    error = thrown
-  }
-  expect(error).to.be.instanceOf(InvalidCommandError)
-  return error as InvalidCommandError
-}
+const rejection = (given: CommandInput): InvalidCommandError =>
+  thrown(() => resolveCommand(given, cluster), InvalidCommandError)
 
 describe('resolveCommand()', () => {
   it('resolveCommand() converts a command line to JSON, and accepts a valid command object', () => {
@@ -116,5 +109,22 @@ describe('resolveCommand()', () => {
       expect(command, line).to.equal('{"prefix": "osd pool create", "pool": "x", "format": "json"}')
     }
     rejection('osd pool create -- x -f json')
+  })
+
+  it('resolveCommand() names the right spelling of a dashed argument, and does not advise custom(), which would drop it', () => {
+    const commands = described({ ...brew, sig: [...brew.sig, argument('oat_milk', 'CephBool', { req: false })] })
+    for (const fields of [
+      { cups: 1, 'oat-milk': true },
+      { cups: 1, '--oat-milk': true },
+      { cups: 10, 'oat-milk': true }
+    ]) {
+      const { message } = thrown(() => resolveCommand({ prefix: 'coffee brew', ...fields }, commands))
+      expect(message).to.include('write oat_milk instead of').and.not.include('custom()')
+    }
+  })
+
+  it('resolveCommand() warns that a daemon may ignore an unknown argument that is sent with custom()', () => {
+    const { message } = rejection({ prefix: 'coffee brew', cups: 1, 'oat-milk': true })
+    expect(message).to.include('wrap it in custom(), but a daemon may silently ignore')
   })
 })
