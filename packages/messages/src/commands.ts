@@ -8,56 +8,66 @@ import { message } from './message.js'
 import { paxosVersion } from './paxos.js'
 import type { MessageValue } from './message.js'
 
-/** MMonCommand: a command to the monitors. The data section carries its input. */
+/**
+ * MMonCommand: a command to the monitors. The data section carries its input.
+ * `cmd` holds a single string: the command as a JSON object.
+ */
 export const MMonCommand = message('MMonCommand', {
   version: paxosVersion,
   /** fsid of the target cluster. Monitors of another cluster reject the command. */
   fsid: uuidCodec,
-  /** The command: a single string that contains a JSON object. */
   cmd: list(byteString)
 })
 export type MMonCommand = MessageValue<typeof MMonCommand>
 
-/** MMonCommandAck: the reply to MMonCommand. The data section carries the command's output. */
+/**
+ * MMonCommandAck: the reply to MMonCommand. The data section carries the command's output.
+ * `r` is the return code: a negative Linux errno on failure, otherwise 0 or a positive number. `rs` is the status text.
+ * `cmd` echoes the request's command.
+ */
 export const MMonCommandAck = message('MMonCommandAck', {
   version: paxosVersion,
-  /** Return code: a negative Linux errno on failure. Some commands return a positive number. */
   r: s32,
-  /** Human-readable status text. */
   rs: byteString,
-  /** Echo of the request's command. */
   cmd: list(byteString)
 })
 export type MMonCommandAck = MessageValue<typeof MMonCommandAck>
 
 const daemonCommand = {
   fsid: uuidCodec,
-  /** The command: a single string that contains a JSON object. */
   cmd: list(byteString)
 }
 
 const daemonCommandReply = {
-  /** Return code: a negative Linux errno on failure. Some commands return a positive number. */
   r: s32,
-  /** Human-readable status text. */
   rs: byteString
 }
 
-/** MCommand: a command to a single daemon, as sent by `ceph tell`. The data section carries its input. */
+/**
+ * MCommand: a command to a single daemon, as sent by `ceph tell`. The data section carries its input.
+ * `cmd` holds a single string: the command as a JSON object.
+ */
 export const MCommand = message('MCommand', daemonCommand)
 export type MCommand = MessageValue<typeof MCommand>
 
-/** MCommandReply: the reply to MCommand. The data section carries the command's output. */
+/**
+ * MCommandReply: the reply to MCommand. The data section carries the command's output.
+ * `r` is the return code: a negative Linux errno on failure, otherwise 0 or a positive number. `rs` is the status text.
+ */
 export const MCommandReply = message('MCommandReply', daemonCommandReply)
 export type MCommandReply = MessageValue<typeof MCommandReply>
 
 /**
  * MMgrCommand: a cluster command that the active manager executes. Monitors also use this message to forward such
  * commands to the manager. The manager ignores the fsid, so an all-zero UUID is sufficient.
+ * `cmd` holds a single string: the command as a JSON object.
  */
 export const MMgrCommand = message('MMgrCommand', daemonCommand)
 export type MMgrCommand = MessageValue<typeof MMgrCommand>
 
-/** MMgrCommandReply: the reply to MMgrCommand. The data section carries the command's output. */
+/**
+ * MMgrCommandReply: the reply to MMgrCommand. The data section carries the command's output.
+ * `r` is the return code: a negative Linux errno on failure, otherwise 0 or a positive number. `rs` is the status text.
+ */
 export const MMgrCommandReply = message('MMgrCommandReply', daemonCommandReply)
 export type MMgrCommandReply = MessageValue<typeof MMgrCommandReply>
