@@ -1,8 +1,8 @@
 /** Type-level tests that are compiled but never run: the calls that this package's types accept and reject. */
-import { connect, custom } from '@cephwire/mon-client'
+import { connect, custom, MonClient } from '@cephwire/mon-client'
 import type { Command, CommandPrefix, CommandResult } from '@cephwire/commands'
 import type { MonMap } from '@cephwire/maps'
-import type { CommandReply, MapVersions, MonClient, MonClientOptions, MonClientStatus } from '@cephwire/mon-client'
+import type { CommandReply, MapVersions, MonClientOptions, MonClientStatus } from '@cephwire/mon-client'
 
 connect satisfies (options?: MonClientOptions) => Promise<MonClient>
 
@@ -69,4 +69,10 @@ export async function genericInThePrefix<P extends CommandPrefix>(
   const result = (await client.mgrCommand(cmd)).json()
   results.push(result)
   return client.command(cmd)
+}
+
+export function construction(value: unknown): MonClient {
+  if (value instanceof MonClient) return value
+  // @ts-expect-error: a client comes from connect()
+  return new MonClient()
 }
