@@ -175,9 +175,9 @@ export class BlocklistedError extends RadosError {
   }
 }
 
-/** `ERR_CEPH_RADOS_UNKNOWN`: a write was sent, and its outcome cannot be determined. */
+/** `ERR_CEPH_RADOS_OUTCOME_UNKNOWN`: a write was sent, and its outcome cannot be determined. */
 export class RadosOutcomeUnknownError extends RadosError {
-  override readonly code = 'ERR_CEPH_RADOS_UNKNOWN'
+  override readonly code = 'ERR_CEPH_RADOS_OUTCOME_UNKNOWN'
 
   constructor(ref: ObjectRef, why: string, options: CephErrorOptions = {}) {
     super(Errno.ECONNRESET, ref, withOutcome(why, true), { ...options, mayHaveExecuted: true })

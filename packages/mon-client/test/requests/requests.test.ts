@@ -125,7 +125,7 @@ describe('Requests', () => {
     const once = rejection(run({ resend: false }))
     requests.sessionLost(cause)
     const error = await once
-    expect(error).to.be.instanceOf(MonOutcomeUnknownError)
+    expect(error).to.be.instanceOf(MonOutcomeUnknownError).and.include({ code: 'ERR_CEPH_MON_OUTCOME_UNKNOWN' })
     expect(error).to.include({ mayHaveExecuted: true, cause })
     requests.sessionOpened()
     expect(sent).to.deep.equal([1n])

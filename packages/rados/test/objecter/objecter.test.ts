@@ -16,7 +16,7 @@ import type { TestCluster, TestClusterOptions } from '@cephwire/test-monitor'
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 
-/** Forces the client to authenticate with a new global_id, as it does after its ticket has expired. */
+/** Forces the client to authenticate with a new global_id, as it does after the monitors have refused its ticket. */
 async function changeGlobalId({ monitors: [monitor] }: TestCluster, { mon }: Rados): Promise<void> {
   const { globalId } = mon
   await monitor!.stop()
@@ -110,7 +110,9 @@ describe('Objecter', () => {
     await changeGlobalId(one, rados)
     one.osd(0).faults = { dropReplyEvery: 1 }
     const lost = rejection(pool.append('a', bytes('x')))
-    expect(await lost).to.be.instanceOf(RadosOutcomeUnknownError)
+    expect(await lost)
+      .to.be.instanceOf(RadosOutcomeUnknownError)
+      .and.include({ code: 'ERR_CEPH_RADOS_OUTCOME_UNKNOWN' })
     one.osd(0).faults = {}
     expect(text(await pool.read('a'))).to.equal('x')
     await rados.close()
