@@ -26,7 +26,11 @@ export const guarantees = {
     of('codec', ['test/properties.test.ts']),
     of('auth', ['test/properties.test.ts']),
     of('messages', ['test/properties.test.ts']),
-    of('maps', ['test/*.test.ts', 'test/**/*.test.ts'], 'throws only CodecError|intact and rejects every truncation')
+    of(
+      'maps',
+      ['test/*.test.ts', 'test/**/*.test.ts'],
+      'throws only CodecError|intact and rejects every truncation|time and memory limits'
+    )
   ],
   'memory-before-authentication': [of('mon-client', ['test/hostile-servers.test.ts'])],
   'bit-flips': [
