@@ -178,6 +178,18 @@ describe('hunt()', () => {
     expect(h.clock.sleepers).to.equal(0)
   })
 
+  it('hunt() finds a live monitor among five silent ones within four seconds, in any position', async () => {
+    const targets = [...abcde, target('f')]
+    for (const { name: live } of targets) {
+      const h: Hunt = new Hunt(
+        () => targets,
+        name => (name === live ? Promise.resolve(name) : silent())
+      )
+      await h.clock.advance(4000)
+      expect(h.outcome).to.equal(live)
+    }
+  })
+
   it('hunt() aborts the losing attempts and discards a session that opens despite the abort', async () => {
     const a = deferred<string>()
     const signals: AbortSignal[] = []
