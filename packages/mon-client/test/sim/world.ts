@@ -27,6 +27,8 @@ export interface WorldInit {
 const CLOSE_LIMIT_MS = 500
 /** Time that close() is given to wait for the calls in flight. */
 const DRAIN_MS = 2000
+/** Timer lag above which the client counts its process as having been paused. */
+const MAX_TIMER_LAG_MS = 50
 /** Margin by which a dead session may be detected later than the keepalive options specify. */
 const SESSION_SLACK_MS = 1000
 /** Time within which all requests must settle: the longest request timeout plus a margin. */
@@ -305,12 +307,19 @@ export class World {
       // wait, and without a timer just after it would jump to the next event.
       const nextEvent = new AbortController()
       clock.sleep(drainMs + 1, { signal: nextEvent.signal }).catch(() => undefined)
+      let allowedMs = drainMs
+      if (drainMs > 0) {
+        this.#timeoutWithGrace(drainMs, nextEvent.signal).then(
+          millis => (allowedMs = Math.max(drainMs, millis)),
+          () => undefined
+        )
+      }
       await (drainMs > 0 ? client.close({ timeout: drainMs }) : client.destroy())
       nextEvent.abort()
       this.#closing--
       this.#trace(() => `closed ${client.globalId}`)
       const took = this.#ranSince(began)
-      if (took > drainMs + CLOSE_LIMIT_MS) this.#fail(`close() took ${took} ms`)
+      if (took > allowedMs + CLOSE_LIMIT_MS) this.#fail(`close() took ${took} ms`)
       if (client.state !== 'closed') this.#fail(`a closed client is ${client.state}`)
       const outcome = await this.#issuer.command(client, { prefix: 'sim read', ...PLAIN })
       if (outcome !== 'closed') this.#fail(`a closed client's command: ${outcome}`)
@@ -320,6 +329,20 @@ export class World {
     }
     this.#closings.push(closed())
     if (drainMs === 0 && client.state !== 'closed') this.#fail(`a client that is being destroyed is ${client.state}`)
+  }
+
+  /**
+   * Waits for a timeout in two halves, as `setCallTimeout()` does, and returns its length in running time of the process. A pause
+   * that outlasts the second half adds a grace: the timer's lag, and at most the timeout.
+   */
+  async #timeoutWithGrace(timeout: number, signal: AbortSignal): Promise<number> {
+    const { clock } = this.#process
+    const began = clock.now()
+    await clock.sleep(timeout / 2, { signal })
+    const due = clock.now() + timeout / 2
+    await clock.sleep(timeout / 2, { signal })
+    const lag = clock.now() - due
+    return lag > MAX_TIMER_LAG_MS ? this.#ranSince(began) + Math.min(lag, timeout) : timeout
   }
 
   /**
