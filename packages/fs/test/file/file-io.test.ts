@@ -99,19 +99,21 @@ describe('the order of appends', () => {
     expect(await roundsOf(scene)).to.deep.equal([[3]])
   })
 
-  it('a short append keeps a revoked cap until both of its objects have their data', async () => {
-    const scene = await start()
-    const handle = await scene.fs.open('/file', 'a')
-    const appending = track(handle.appendFile('abc'))
-    await scene.settle()
-    scene.mds.caps(CapOp.Revoke, { caps: Cap.Pin, size: BigInt(4 * MiB - 1), maxSize: BigInt(64 * MiB) })
-    await scene.settle()
-    expect(await roundsOf(scene)).to.deep.equal([[1], [2]])
-    expect([appending.state, scene.mds.flushes.map(({ size }) => Number(size))]).to.deep.equal([
-      'resolved',
-      [4 * MiB + 2]
-    ])
-  })
+  for (const length of [3, 4 * MiB]) {
+    it(`an append of ${length} bytes keeps a revoked cap until both of its objects have their data`, async () => {
+      const scene = await start()
+      const handle = await scene.fs.open('/file', 'a')
+      const appending = track(handle.appendFile(Buffer.alloc(length)))
+      await scene.settle()
+      scene.mds.caps(CapOp.Revoke, { caps: Cap.Pin, size: BigInt(4 * MiB - 1), maxSize: BigInt(64 * MiB) })
+      await scene.settle()
+      expect(await roundsOf(scene)).to.deep.equal([[1], [length - 1]])
+      expect([appending.state, scene.mds.flushes.map(({ size }) => Number(size))]).to.deep.equal([
+        'resolved',
+        [4 * MiB - 1 + length]
+      ])
+    })
+  }
 
   it('the size covers a write at a position whose outcome is unknown, but not such an append', async () => {
     const scene = await start()
