@@ -58,6 +58,13 @@ for (const keyType of keyTypes) {
       expect(ends[1]).to.deep.equal(ends[0])
     })
 
+    it('the monitor rejects an entity whose key has type none with EACCES', () => {
+      const entry = { key: CryptoKey.generate(CryptoKeyType.None), caps: new Map([['mon', 'allow *']]) }
+      const mon = createMon(keyType, { keys: () => entry })
+      const { session, challenge } = start(mon)
+      expect(resultOf(session.more(authenticateRequest(mon.key, challenge)))).to.equal(-13)
+    })
+
     it('the monitor takes similar time to reject a wrong key and an unknown entity', () => {
       const mon = createMon(keyType)
       const key = CryptoKey.generate(keyType)

@@ -8,7 +8,7 @@ import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { once } from 'node:events'
 import { TestClient } from './test-client.js'
-import type { ClientAuthenticator, TransportDial } from '@cephwire/messenger'
+import type { ClientAuthenticator, Connection, TransportDial } from '@cephwire/messenger'
 import type { Socket } from 'node:net'
 import type { CommandHandler, TestCluster, TestClusterOptions } from '@cephwire/test-monitor'
 
@@ -43,6 +43,13 @@ describe('A monitor under attack', () => {
     return { socket, received: () => Buffer.concat(chunks), ended }
   }
 
+  /** Opens an msgr1 connection to the monitor, and sends no MAuth. */
+  const connectUnauthenticated = (): Promise<Connection> => {
+    const nothing = new Uint8Array(0)
+    const authenticator = { method: AuthMethod.Cephx, start: () => nothing, more: () => nothing, done: () => ({}) }
+    return connect({ addr: cluster.monitor('a').v1Addr, authenticator })
+  }
+
   afterEach(async () => {
     // After every attack, a well-behaved client must still be served.
     expect(await bystander.command({ prefix: 'fsid' })).to.include({ code: 0 })
@@ -70,14 +77,25 @@ describe('A monitor under attack', () => {
   it('the monitor closes an msgr1 connection that sends keepalives but never authenticates', async () => {
     const clock = createFakeClock()
     await start({ limits: { handshakeTimeout: 100 }, digestPeriod: 20, clock })
-    const monitor = cluster.monitor('a')
-    const nothing = new Uint8Array(0)
-    const authenticator = { method: AuthMethod.Cephx, start: () => nothing, more: () => nothing, done: () => ({}) }
-    const stranger = await connect({ addr: monitor.v1Addr, authenticator })
+    const stranger = await connectUnauthenticated()
     try {
       await clock.advance(80)
       await stranger.keepalive2()
       await clock.advance(20)
+      await rejection(stranger.keepalive2())
+    } finally {
+      stranger.destroy()
+    }
+  })
+
+  it('the monitor closes an msgr1 connection that sends a message of more than 64 KiB before it authenticates', async () => {
+    // The fake clock stands still, so no timeout can close the connection.
+    await start({ clock: createFakeClock() })
+    const stranger = await connectUnauthenticated()
+    try {
+      stranger.send({ type: MLog.type, front: new Uint8Array(64 * 1024) })
+      await stranger.keepalive2()
+      stranger.send({ type: MLog.type, front: new Uint8Array(64 * 1024 + 1) })
       await rejection(stranger.keepalive2())
     } finally {
       stranger.destroy()
