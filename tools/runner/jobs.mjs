@@ -14,8 +14,12 @@ import { root } from '@cephwire/build/workspace.mjs'
  * @property {boolean} [mayBeEmpty] Whether the job passes without a test.
  */
 
+/** The sweeps that have a job of their own at full size, by the name of that job. */
+const LONG_SWEEPS = ['rbd/cuts/cuts', 'mon-client/sim/sim']
+
 /** The jobs that take longest, by name. They start first, so that the run does not end with one of them alone. */
 const SLOWEST = [
+  ...LONG_SWEEPS,
   'fs/real',
   'cli/real/compare/compare',
   'mon-client/real/resend',
@@ -60,6 +64,13 @@ export function testFilesOf(directory, folder = 'test') {
 }
 
 /**
+ * Returns the name of the job of a test file or folder.
+ * @param {string} row
+ * @param {string} path
+ */
+const jobName = (row, path) => `${row}${path.replace(/^test|\.test\.ts$/g, '')}`
+
+/**
  * Returns a job for each file. The files below a folder with a `fixture.ts` share its cluster, so they are one job.
  * @param {string} directory
  * @param {string[]} files
@@ -74,22 +85,25 @@ export function clusterJobs(directory, files) {
   const groupOf = file => shared.find(folder => file.startsWith(`${folder}/`)) ?? file
   return [...new Set(files.map(groupOf))].map(group => ({
     row,
-    name: `${row}${group.replace(/^test|\.test\.ts$/g, '')}`,
+    name: jobName(row, group),
     directory,
     files: files.filter(file => groupOf(file) === group)
   }))
 }
 
 /**
- * Returns the jobs of a package: those of the files that start a cluster, and one for all other files.
+ * Returns the jobs of a package: those of the files that start a cluster, with `full` those of the long sweeps, and one
+ * for all other files.
  * @param {string} directory
  * @param {string[]} files
  * @param {(file: string) => boolean} startsCluster
  * @returns {Job[]}
  */
-export function packageJobs(directory, files, startsCluster) {
+export function packageJobs(directory, files, startsCluster, { full = false } = {}) {
   const row = basename(directory)
-  const others = files.filter(file => !startsCluster(file))
-  const jobs = clusterJobs(directory, files.filter(startsCluster))
+  /** @param {string} file */
+  const hasOwnJob = file => startsCluster(file) || (full && LONG_SWEEPS.includes(jobName(row, file)))
+  const others = files.filter(file => !hasOwnJob(file))
+  const jobs = clusterJobs(directory, files.filter(hasOwnJob))
   return others.length === 0 ? jobs : [{ row, name: row, directory, files: others }, ...jobs]
 }

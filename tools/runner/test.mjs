@@ -30,6 +30,6 @@ if (values.full) {
 const startsCluster = hasProgram('ceph') && !onlySkipped ? isReal : () => false
 const pruning = { flags: ['--require', join(import.meta.dirname, 'only-skipped.mjs')], mayBeEmpty: true }
 const jobs = packages
-  .flatMap(({ directory }) => packageJobs(directory, testFilesOf(directory), startsCluster))
+  .flatMap(({ directory }) => packageJobs(directory, testFilesOf(directory), startsCluster, values))
   .map(job => (onlySkipped ? { ...job, ...pruning } : job))
 await runJobs(jobs, values)
