@@ -8,6 +8,7 @@ import { relative } from 'node:path'
  * @property {{ title: string, file?: string, error: string, logs?: string }[]} failures
  * @property {{ title: string, missing?: { what: string, remedy: string }[], reason?: string }[]} skipped
  * @property {number} seconds
+ * @property {string[]} [variables] Environment variables that repeat the job, as `NAME=value`.
  */
 
 /** Maximum number of lines of one error. `--verbose` prints all. */
@@ -21,7 +22,9 @@ const MAX_ERROR_LINES = 60
  * @returns {{ lines: string[], failed: number }}
  */
 export function summarize(results, { strict = false } = {}) {
-  const failures = results.flatMap(({ row, failures }) => failures.map(failure => ({ row, ...failure })))
+  const failures = results.flatMap(({ row, variables = [], failures }) =>
+    failures.map(failure => ({ row, variables, ...failure }))
+  )
   const skipped = results.flatMap(result => result.skipped)
   const failed = failures.length + (strict ? skipped.length : 0)
   const lines = [
@@ -50,13 +53,13 @@ function formatTable(results) {
   )
 }
 
-/** @param {Result['failures'][number] & { row: string }} failure */
-function formatFailure({ row, title, file, error, logs }) {
+/** @param {Result['failures'][number] & { row: string, variables: string[] }} failure */
+function formatFailure({ row, variables, title, file, error, logs }) {
   const lines = error.trimEnd().split('\n')
   const omitted = lines.splice(MAX_ERROR_LINES).length
   if (omitted > 0) lines.push(`… and ${omitted} more lines, which --verbose prints`)
   if (logs !== undefined) lines.push(`The seed and the logs of the daemons are in ${logs}`)
-  if (file !== undefined) lines.unshift(`npx mocha ${relative('', file)}`)
+  if (file !== undefined) lines.unshift([...variables, 'npx mocha', relative('', file)].join(' '))
   return ['', `failed: ${row}: ${title}`, ...lines.map(line => `    ${line}`)]
 }
 

@@ -3,8 +3,10 @@ import { tmpdir } from 'node:os'
 import { join, relative } from 'node:path'
 import { expect } from 'chai'
 import { until } from '@cephwire/testing/async'
+import { setEnvironment } from '@cephwire/testing/environment'
 import { itWith } from '@cephwire/testing/needs'
 import { passedSoFar, runJob } from '../runner/run.mjs'
+import { summarize } from '../runner/summary.mjs'
 import { root } from '@cephwire/build/workspace.mjs'
 import type { Result } from '../runner/summary.mjs'
 
@@ -73,6 +75,25 @@ describe('a job of the test runner', function () {
     expect(failures[0]).to.include({ title: 'a sum is right', file: join(directory, 'a.test.ts') })
     expect(failures[0]!.error).to.match(/^Error: it is 5\n/)
   })
+
+  for (const [what, seed, scale, release, command] of [
+    [
+      'has the seed and scale of the run, and the release of the job',
+      '61',
+      '1',
+      'reef',
+      'CEPHWIRE_SEED=61 CEPHWIRE_SCALE=1 CEPHWIRE_RELEASES=reef npx mocha'
+    ],
+    ['omits the default seed, scale and release', '1', '0', 'pacific', 'npx mocha'],
+    ['omits variables that are empty or unset', '', undefined, 'pacific', 'npx mocha']
+  ] as const) {
+    it(`the command that repeats a failure ${what}`, async () => {
+      const text = "describe('a', () => { it('b', () => { throw new Error('no') }) })"
+      const restore = setEnvironment({ CEPHWIRE_SEED: seed, CEPHWIRE_SCALE: scale })
+      const result = await run({ 'a.test.ts': text }, { CEPHWIRE_RELEASES: release }).finally(restore)
+      expect(summarize([result]).lines).to.include(`    ${command} ${relative('', join(directory, 'a.test.ts'))}`)
+    })
+  }
 
   it('the passed tests of a job are counted while the job is still running', async () => {
     const [results, release] = [join(directory, 'results.json'), join(directory, 'release')]
