@@ -1,8 +1,9 @@
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { ConnectionFaultError } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
 import type { Clock, Keepalive2Options } from '@cephwire/messenger'
-import { startKeepalive2 } from '../src/keepalive.js'
+import { Pings, startKeepalive2 } from '../src/keepalive.js'
 import { context } from './support/bytes.js'
 
 interface Observed {
@@ -35,6 +36,18 @@ function runWith(clock: Clock, options: Keepalive2Options, { peerAcks }: { reado
   observed.stop = startKeepalive2(owner, clock, options)
   return observed
 }
+
+describe('Pings', () => {
+  it('an aborted ping is forgotten if no earlier ping is in flight, so polling a silent peer retains nothing', async () => {
+    const pings = new Pings(createFakeClock())
+    const stamp = pings.nextStamp()
+    const abort = new AbortController()
+    const ping = rejection(pings.wait(stamp, abort.signal))
+    abort.abort()
+    await ping
+    expect(pings.handleAck(stamp)).to.equal(undefined)
+  })
+})
 
 describe('startKeepalive2()', () => {
   it('connections that have opened at different times send their keepalives together', async () => {
