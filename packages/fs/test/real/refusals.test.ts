@@ -129,11 +129,15 @@ describeWithTestbed(testbed => {
       const handle = await fs.open(`${dir}/file`, 'w')
       await handle.write('acknowledged')
       await testbed.evict(fs.mon.globalId)
+      const stored = async (): Promise<string> =>
+        String(await testbed.libcephfs.call<Buffer>('readFile', `${dir}/file`))
+      // An OSD takes the client's writes until it has the osdmap with the blocklist entry. Another client's read makes it fetch that map.
+      expect(await stored()).to.equal('acknowledged')
 
       for (const call of [() => handle.write('too late'), () => fs.stat(dir), () => fs.mkdir(`${dir}/new`)]) {
         await expectRefusal(call(), /blocklisted.*a new client works/, 'ERR_CEPH_FS_EVICTED')
       }
-      expect(String(await testbed.libcephfs.call<Buffer>('readFile', `${dir}/file`))).to.equal('acknowledged')
+      expect(await stored()).to.equal('acknowledged')
     })
 
     it('watch() and the synchronous calls throw ENOTSUP with their name', async () => {
