@@ -11,7 +11,6 @@ export type {
   ExtentOptions,
   MayFail,
   ObjectOp,
-  OpKinds,
   OpResult,
   SparseReadOptions,
   StepResults

@@ -35,7 +35,7 @@ describe('the examples under failures', function () {
       reply('green')
       await late
       console.log(await read())`
-    expect(await runWith('03-cache', 'await watch.close()', statements)).to.deep.equal([
+    expect(await runWith('04-cache', 'await watch.close()', statements)).to.deep.equal([
       'blue',
       'green',
       'failed',
@@ -55,7 +55,7 @@ describe('the examples under failures', function () {
       for (const suffix of ['.missing', '%']) console.log(String((await fetch(url + suffix)).status))
       const [refusal] = await once(put(2 ** 30).end(), 'response')
       console.log(String(refusal.statusCode))`
-    expect(await runWith('05-http', 'const page', statements)).to.deep.equal([
+    expect(await runWith('06-http', 'const page', statements)).to.deep.equal([
       'stored',
       '404',
       '400',

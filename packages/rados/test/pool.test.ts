@@ -123,7 +123,7 @@ describe('Pool with test OSDs', () => {
 
   it('a compound op without steps succeeds without creating the object, as in librados', async () => {
     expect(await pool.readOp('none').run()).to.deep.equal({ version: 0n, results: [] })
-    expect(await pool.writeOp('none').run()).to.deep.equal({ version: 0n, results: [] })
+    expect(await pool.writeOp('none').run()).to.deep.equal({ version: 0n })
     expect(await rejection(pool.stat('none'), RadosError)).to.include({ code: 'ENOENT' })
   })
 
@@ -299,7 +299,9 @@ describe('Pool with test OSDs', () => {
       return { output: value, object: { data: Buffer.from(value) } }
     })
     for (const osd of cluster.osds) osd.faults = { dropReplyEvery: 2 }
-    for (let i = 1; i <= 6; i++) expect(text(await pool.exec('counter', 'count', 'up'))).to.equal(String(i))
+    const options = { writes: true, returnVec: true } as const
+    for (let i = 1; i <= 6; i++)
+      expect(text(await pool.exec('counter', 'count', 'up', '', options))).to.equal(String(i))
     for (const osd of cluster.osds) osd.faults = {}
   })
 

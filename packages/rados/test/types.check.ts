@@ -1,8 +1,29 @@
 // Type tests: this file is compiled, but never run.
 import { Rados } from '@cephwire/rados'
+import type { Pool, WriteOp } from '@cephwire/rados'
 
 export function construction(value: unknown): Rados {
   if (value instanceof Rados) return value
   // @ts-expect-error: a client comes from connect()
   return new Rados()
 }
+
+// @ts-expect-error: a write op has no reading steps
+export type Read = WriteOp['read']
+
+export const steps = (pool: Pool): WriteOp =>
+  pool
+    .writeOp('a')
+    .assertExists()
+    .exec('c', 'm')
+    .mayFail(op => op.remove())
+
+export const outputs = (pool: Pool, writes: boolean): Promise<Buffer>[] => [
+  pool.exec('a', 'c', 'm'),
+  pool.exec('a', 'c', 'm', '', { writes: false }),
+  pool.exec('a', 'c', 'm', '', { writes: true, returnVec: true }),
+  // @ts-expect-error: a write has no output without returnVec
+  pool.exec('a', 'c', 'm', '', { writes: true }),
+  // @ts-expect-error: the call may be a write
+  pool.exec('a', 'c', 'm', '', { writes })
+]

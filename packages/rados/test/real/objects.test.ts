@@ -221,6 +221,7 @@ for (const release of releasesUnderTest()) {
       }
       const exact = [
         'hello world\n11 bytes\n',
+        "[ 'ann', 'bob', 'eve' ]\n",
         'blue\ngreen\n',
         `[ '${hostname()}' ]\n`,
         'stored\n10000000\n',
@@ -231,6 +232,36 @@ for (const release of releasesUnderTest()) {
         .and.to.have.lengthOf(exact.length + 2)
       expect(printed.filter(text => /^\[.*\{"id":\d+,"name":"data"\}.*\]\n$/.test(text))).to.have.lengthOf(1)
       expect(printed.join('').match(/true/g)).to.have.lengthOf(1)
+    })
+
+    it("the README's update() loses and doubles no value of 10 KiB among three processes that add and drain", async () => {
+      const example = readFileSync(new URL('../../examples/03-read-and-change.ts', import.meta.url), 'utf8')
+      const workers = ['ann', 'bob', 'eve']
+      const valuesOf = (worker: string): string[] => Array.from({ length: 20 }, (_, i) => `${worker} ${i}`)
+      const work = async (worker: string): Promise<string> => {
+        const program = `${example.slice(0, example.indexOf("await pool.writeFull('inbox'"))}
+          await pool.append('started', 'x')
+          while ((await pool.stat('started')).size < ${workers.length});
+          for (const [i, value] of ${JSON.stringify(valuesOf(worker))}.entries()) {
+            await update('queue', text => text + value.padEnd(10_240, '.') + '|')
+            if (i % 4 === 3) process.stdout.write(await update('queue', () => ''))
+          }
+          await rados.close()`
+        const { code, stdout, stderr } = await runProgram(program, { env: { CEPH_CONF: cluster.conf } }).ended
+        expect(code, stderr).to.equal(0)
+        return stdout
+      }
+      await pool.writeFull('queue', '')
+      const drained = (await Promise.all(workers.map(work))).join('').split('|').slice(0, -1)
+      expect(drained).to.have.members(workers.flatMap(valuesOf).map(value => value.padEnd(10_240, '.')))
+    })
+
+    it('a write op whose class method has a long output is executed, and returnVec returns a short output', async () => {
+      await pool.writeFull('outputs', 'content')
+      await pool.writeOp('outputs').exec('hello', 'say_hello', 'x'.repeat(100)).truncate(3).run()
+      expect(await pool.read('outputs', 'utf8')).to.equal('con')
+      const output = await pool.exec('outputs', 'hello', 'write_return_data', '', { writes: true, returnVec: true })
+      expect(text(output)).to.equal('you might see this')
     })
 
     it('a write stream aligns its writes in an erasure-coded pool, and list() works while the PGs merge', async () => {

@@ -19,15 +19,15 @@ const OPS = sized(600, 20_000)
 const OPS_PER_ROUND = 100
 
 type Op = ReadOp | WriteOp
-type Step = readonly [method: keyof WriteOp, ...args: unknown[]]
+type Step = readonly [method: keyof ReadOp | keyof WriteOp, ...args: unknown[]]
 
 const random = createRandom(SEED)
 const pick = <const T>(...choices: T[]): T => choices[random.below(choices.length)]!
 const key = (): string => pick('a', 'b', 'c')
-const value = (): string => pick('', '1', '22', '3x', 'text', 'longer text')
-const extent = (): object => ({ offset: pick(0, 0, 2, 20), length: pick(2, 4, 40) })
+const value = (): string => pick('', '1', '22', '3x', 'text', 'longer text', 'x'.repeat(65), 'long '.repeat(60))
+const extent = (): object => ({ offset: pick(0, 0, 2, 20), length: pick(2, 4, 40, 100) })
 
-const drawRead = (release: string): Step =>
+const drawGuard = (release: string): Step =>
   pick<Step>(
     ['assertExists'],
     ['assertVersion', 2n ** 40n],
@@ -35,7 +35,11 @@ const drawRead = (release: string): Step =>
     // Pacific takes an xattr that is no number for 0.
     ['compareXattr', release === 'pacific' ? 'count' : key(), pick(0n, 3n), pick('=', '!=', '<', '>=')],
     ['compareOmap', key(), value(), pick('=', '<', '>')],
-    ['compareExtent', pick('1', 'te', '\0'), { offset: pick(0, 20) }],
+    ['compareExtent', pick('1', 'te', '\0'), { offset: pick(0, 20) }]
+  )
+
+const drawRead = (): Step =>
+  pick<Step>(
     ['stat'],
     ['read', pick(extent(), {}, { length: 2 ** 30 })],
     ['checksum', pick(extent(), {})],
@@ -150,8 +154,9 @@ for (const release of releasesUnderTest()) {
         const snapshot = `s${Math.max(0, round - random.below(2))}`
         const oid = `o${round * 8 + random.below(16)}`
         const kind = pick('write', 'write', 'write', 'read', 'snapshot')
+        const draw = kind === 'write' ? drawWrite : drawRead
         const steps = Array.from({ length: 1 + random.below(4) }, () => ({
-          step: kind === 'write' && random.below(3) > 0 ? drawWrite() : drawRead(release),
+          step: random.below(4) > 0 ? draw() : drawGuard(release),
           mayFail: random.below(4) === 0
         }))
         if (kind === 'write' && random.below(8) === 0) steps[0]!.step = ['remove']

@@ -22,7 +22,7 @@ import {
 } from '@cephwire/codec/struct'
 import type { Codec } from '@cephwire/codec'
 import type { Value } from '@cephwire/codec/struct'
-import type { OpOptions, Pool, WriteOp } from '@cephwire/rados'
+import type { OpOptions, Pool, ReadOp, WriteOp } from '@cephwire/rados'
 
 /** Snapshot ID of the image HEAD, its current writable state: CEPH_NOSNAP. */
 export const HEAD = 2n ** 64n - 2n
@@ -189,7 +189,7 @@ export const addSnapshotToMap = update('object_map_snap_add', record({}))
 
 /** Appends cls_rbd method calls to a WriteOp. */
 export const addUpdates = (op: WriteOp, ...updates: readonly Update[]): WriteOp =>
-  updates.reduce<unknown>((op, { method, input }) => (op as WriteOp).exec('rbd', method, input), op) as WriteOp
+  updates.reduce((op, { method, input }) => op.exec('rbd', method, input), op)
 
 /** Decoded outputs of a list of queries. */
 export type Outputs<Queries> = { readonly [At in keyof Queries]: Queries[At] extends Query<infer T> ? T : never }
@@ -204,14 +204,12 @@ export async function read<const Queries extends readonly Query<unknown>[]>(
   queries: Queries,
   options?: OpOptions
 ): Promise<Outputs<Queries>> {
-  let op = pool.readOp(oid) as { exec: (...call: [string, string, Uint8Array]) => typeof op; run: RunOp }
+  let op: ReadOp<readonly Buffer[]> = pool.readOp(oid)
   for (const { method, input } of queries) op = op.exec('rbd', method, input)
   const { results } = await op.run(options)
   const outputs = queries.map(({ output }, i) => output.decode(new Reader(results[i]!)))
   return outputs as unknown as Outputs<Queries>
 }
-
-type RunOp = (options?: OpOptions) => Promise<{ readonly results: readonly Uint8Array[] }>
 
 /** Yields all entries of a paged cls_rbd listing. Each page starts after the last key of the previous page. */
 export async function* pages<T>(

@@ -81,16 +81,16 @@ export const isWrite = ({ op }: OsdStep): boolean => (op & OSD_OP_MODE_WR) !== 0
  */
 export function executeOp(context: OpContext, received: ReceivedOp): OpReply {
   const { op, tid, client } = received
-  const writes = op.ops.some(isWrite)
   const id = `${client.globalId} ${tid}`
   const { completedWrites } = context
   const outcome = completedWrites.get(id) ?? execute(context, received)
-  if ((writes || outcome.isModified) && received.errno === undefined) {
+  const writes = op.ops.some(isWrite) || outcome.isModified
+  if (writes && received.errno === undefined) {
     completedWrites.set(id, outcome)
     if (completedWrites.size > MAX_COMPLETED_WRITES) completedWrites.delete(completedWrites.keys().next().value!)
   }
   const reply = encodeReply(context, op, outcome, { omitOutputs: writes && (op.flags & OsdFlag.ReturnVec) === 0 })
-  if (writes || outcome.isModified) context.state.io.count(op.oloc.pool, 'write', received.data.length)
+  if (writes) context.state.io.count(op.oloc.pool, 'write', received.data.length)
   else context.state.io.count(op.oloc.pool, 'read', reply.data.length)
   return reply
 }
