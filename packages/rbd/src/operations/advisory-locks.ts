@@ -51,6 +51,21 @@ export async function lock(
 }
 
 /**
+ * Releases an advisory lock of this client, also one that it has acquired under an earlier global_id.
+ * @throws RadosError with ENOENT if this client does not hold a lock with that cookie
+ */
+export async function unlock(image: ImageCtx, cookie: string, options: OpOptions): Promise<void> {
+  const { rados, pool } = image
+  const oid = headerOid(image.header.id)
+  const { lockers } = await pool.listLockers(oid, locking.LOCK_NAME, options)
+  const locker = lockers.find(each => each.cookie === cookie && locking.isOurs(rados, each))
+  if (locker === undefined)
+    throw imageError('ENOENT', pool, oid, `client.${rados.mon.globalId} holds no lock "${cookie}"`)
+  await pool.breakLock(oid, locking.LOCK_NAME, locker, options)
+  await notifyHeaderUpdate(image, options)
+}
+
+/**
  * Breaks an image lock held by the given client.
  * @throws RadosError with ENOENT if that client does not hold a lock with that cookie
  */
