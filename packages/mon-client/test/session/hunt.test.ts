@@ -1,3 +1,6 @@
+import { setImmediate } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { AuthError, AuthMethodRejectedError } from '@cephwire/auth'
 import { BannerError, ConnectionFaultError } from '@cephwire/messenger'
 import { createFakeClock } from '@cephwire/messenger/testing'
@@ -11,6 +14,9 @@ import { deferred, seeded, target } from '../support/targets.js'
 import type { FakeClock } from '@cephwire/messenger/testing'
 import type { HuntInit } from '../../src/session/hunt.js'
 import type { MonTarget } from '../../src/session/targets.js'
+
+setFlagsFromString('--expose-gc')
+const collect = runInNewContext('gc') as () => void
 
 const refused = (result = -13, reclaim = false): AuthMethodRejectedError =>
   new AuthMethodRejectedError({ method: 2, result, reclaim })
@@ -74,6 +80,29 @@ const abcde: readonly MonTarget[] = ['a', 'b', 'c', 'd', 'e'].map(name => target
 const options = (init: object): HuntInit<string>['options'] => ({ ...defaultMonClientOptions.hunting, ...init })
 
 describe('hunt()', () => {
+  it('hunt() does not retain the connection of a failed attempt through the stack of its error', async () => {
+    class Connection {
+      fail(): Promise<string> {
+        return Promise.reject(broken())
+      }
+    }
+    const connections: WeakRef<Connection>[] = []
+    const h = new Hunt(
+      () => abc,
+      name => {
+        if (name === 'a') return silent()
+        const connection = new Connection()
+        connections.push(new WeakRef(connection))
+        return connection.fail()
+      }
+    )
+    await h.clock.advance(0)
+    await setImmediate()
+    collect()
+    expect(connections.map(connection => connection.deref())).to.deep.equal([undefined, undefined])
+    h.abort.abort()
+  })
+
   it('hunt() tries three monitors in parallel and resolves with the first session', async () => {
     const b = deferred<string>()
     const h: Hunt = new Hunt(
