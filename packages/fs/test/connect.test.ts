@@ -1,6 +1,8 @@
 import { Errno } from '@cephwire/codec'
 import { createSystemClock } from '@cephwire/internal'
 import { MonCommandError } from '@cephwire/mon-client'
+import { createTestMonitor } from '@cephwire/test-monitor'
+import { withGetters } from '@cephwire/testing/api-rules'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { Call, FsCalls } from '../src/core/call.js'
@@ -20,6 +22,16 @@ describe('connect()', () => {
       expect(message).to.match(new RegExp(`option ${option}: expected a \\w+, not an empty string$`))
     })
   }
+
+  it('connect() authenticates with the name and the key of a settings object with getters', async () => {
+    const cluster = await createTestMonitor()
+    try {
+      const settings = withGetters({ monHost: cluster.monHost, name: 'client.unknown', key: cluster.adminKey })
+      expect((await rejection(connect(settings))).message).to.include('client.unknown')
+    } finally {
+      await cluster.close()
+    }
+  })
 })
 
 describe('the option subvolume', () => {

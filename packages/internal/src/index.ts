@@ -18,7 +18,7 @@ export {
 } from './clock.js'
 export type { Clock } from './clock.js'
 export { forEachConcurrent, mapConcurrent, settleAll } from './concurrency.js'
-export { copyData, copyOptions, withDefaults } from './copy.js'
+export { copyData, withDefaults } from './copy.js'
 export { formatFailure, formatOutcome, loggedChannel, setDebugOutput } from './debug-log.js'
 export type { DebugOutput, DebugSection } from './debug-log.js'
 export { argumentError, invalidType, invalidValue, outOfRange } from './errors.js'
@@ -27,6 +27,7 @@ export { homeDirectory, hostErrnos, linuxErrno, programDataDirectory } from './h
 export {
   checkInstance,
   checkOptions,
+  copyOptions,
   nearName,
   optionError,
   readEncodingOptions,

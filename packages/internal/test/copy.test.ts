@@ -1,5 +1,5 @@
 import { runInNewContext } from 'node:vm'
-import { copyData, copyOptions, withDefaults } from '@cephwire/internal'
+import { copyData, withDefaults } from '@cephwire/internal'
 import { sharedMutable } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 
@@ -42,22 +42,9 @@ describe('copies of arguments', () => {
     expect(copyData(circular)).not.to.equal(circular)
   })
 
-  it('copyOptions() reads inherited options and getters, also from a copy, and does not turn them into unknown options', () => {
-    class Options {
-      #timeout = 1
-      offset = 2
-      get timeout(): number {
-        return this.#timeout
-      }
-      change(): void {
-        this.#timeout = this.offset = 9
-      }
-    }
-    const options = new Options()
-    const copy = copyOptions(copyOptions(options))
-    options.change()
-    expect([copy.timeout, copy.offset, Object.keys(copy)]).to.deep.equal([1, 2, ['offset']])
-    expect({ ...copyOptions(Object.create({ timeout: 3 }) as object) }).to.deep.equal({ timeout: 3 })
+  it('copyData() keeps an object with a property that is not enumerable', () => {
+    const env = Object.defineProperty({}, 'CEPH_ARGS', { value: '--id reader' })
+    expect(copyData({ env }).env).to.equal(env)
   })
 
   it('withDefaults() treats an undefined member as omitted', () => {

@@ -1,5 +1,6 @@
 import { inspect } from 'node:util'
-import { checkOptions, nearName, wrongOption } from '@cephwire/internal'
+import { checkOptions, nearName, readOptions, wrongOption } from '@cephwire/internal'
+import { withGetters } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 
 const kinds = {
@@ -118,5 +119,95 @@ describe('checkOptions()', () => {
       .to.throw(TypeError)
       .with.property('message')
       .that.does.not.include(key.slice(16, 28))
+  })
+})
+
+describe('options that a spread would miss', () => {
+  const shapes: Record<string, (values: Record<string, unknown>) => object> = {
+    'getters of a class': withGetters,
+    'getters of a class with a string tag': values =>
+      Object.defineProperty(withGetters(values), Symbol.toStringTag, { value: 'Settings' }),
+    inherited: values => Object.create(values) as object,
+    'not enumerable': values =>
+      Object.entries(values).reduce((object, [name, value]) => Object.defineProperty(object, name, { value }), {}),
+    'behind a proxy with only a get trap': values => new Proxy({}, { get: (_, name) => values[name as string] })
+  }
+
+  for (const [shape, make] of Object.entries(shapes)) {
+    it(`readOptions() returns a plain copy of options that are ${shape}, also if they are nested`, () => {
+      const options = make({ monHost: 'a', hunting: make({ interval: 1 }) })
+      expect(readOptions(options, kinds, 'connect')).to.deep.equal({ monHost: 'a', hunting: { interval: 1 } })
+    })
+
+    it(`readOptions() and checkOptions() validate options that are ${shape}`, () => {
+      for (const validate of [readOptions, checkOptions]) {
+        expect(() => validate(make({ mode: 'secur' }), kinds, 'connect')).to.throw(TypeError, 'option mode')
+        expect(() => validate({ hunting: make({ interval: -1 }) }, kinds, 'connect')).to.throw(RangeError)
+      }
+    })
+  }
+
+  it('readOptions() leaves the other getters and methods of a class alone, and binds a method that is an option', () => {
+    class Settings {
+      readonly #host = 'a'
+      timeout = 1
+      get database(): never {
+        throw new Error('not configured')
+      }
+      reload(): void {
+        this.timeout = 9
+      }
+      dial(): string {
+        return this.#host
+      }
+    }
+    const settings = new Settings()
+    const copy = readOptions(settings, kinds, 'connect')
+    settings.reload()
+    expect(copy).to.have.all.keys('timeout', 'dial')
+    expect([copy.timeout, copy.dial()]).to.deep.equal([1, 'a'])
+  })
+
+  it('readOptions() throws the error of a getter that is an option, and refuses an inherited option that is unknown', () => {
+    class Settings {
+      get monHost(): never {
+        throw new Error('not configured')
+      }
+    }
+    expect(() => readOptions(new Settings(), kinds, 'connect')).to.throw('not configured')
+    expect(() => readOptions(Object.create({ timeot: 1 }) as object, kinds, 'connect')).to.throw(
+      'did you mean timeout?'
+    )
+  })
+
+  it('readOptions() takes a frozen object, and a proxy that throws for a name that it lacks', () => {
+    const strict: ProxyHandler<object> = {
+      get(target, name) {
+        if (typeof name === 'string' && !(name in target)) throw new ReferenceError(name)
+        return Reflect.get(target, name) as unknown
+      }
+    }
+    const frozen = Object.freeze({ timeout: 1 })
+    for (const options of [frozen, new Proxy(frozen, strict), new Proxy(withGetters(frozen), strict)]) {
+      expect(readOptions(options, kinds, 'connect')).to.deep.equal({ timeout: 1 })
+    }
+  })
+
+  it('a record is refused if an enumeration would miss one of its entries', () => {
+    const read = (config: object): object => readOptions({ config }, { config: 'record' }, 'connect').config
+    const values = { ms_mode: 'secure' }
+    const hidden = ['getters of a class', 'inherited', 'not enumerable'].map(shape => shapes[shape]!(values))
+    for (const config of [...hidden, new Map(Object.entries(values))]) {
+      expect(() => read(config)).to.throw(TypeError, 'option config: expected a plain object')
+    }
+    class Config {
+      ms_mode = 'secure'
+      describe(): string {
+        return this.ms_mode
+      }
+    }
+    for (const config of [new Config(), Object.assign(Object.create(null) as object, values), new Proxy(values, {})]) {
+      expect({ ...read(config) }).to.deep.equal(values)
+    }
   })
 })

@@ -194,7 +194,7 @@ export const monClientOptionKinds = {
   targetRank: 'number',
   fsid: 'string',
   features: 'bigint',
-  config: 'object',
+  config: 'record',
   env: 'object',
   signal: 'signal',
   ref: 'boolean',

@@ -1,9 +1,31 @@
 import { connect, PoolNotFoundError, RadosClosedError, RadosTimeoutError } from '@cephwire/rados'
 import { preconnect, withView } from '@cephwire/rados/internal'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { withGetters } from '@cephwire/testing/api-rules'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { useFixture } from './support/fixture.js'
+
+describe('a settings object with getters', () => {
+  const fixture = useFixture()
+
+  it('connect() follows the name, the key and the mode of a settings object, and pool.with() its namespace', async () => {
+    const { cluster } = fixture
+    const { keyText: key } = cluster.addEntity('client.app', { caps: { mon: 'allow r', osd: 'allow r' } })
+    const rados = await connect(withGetters({ monHost: cluster.monHost, name: 'client.app', key, msMode: 'secure' }))
+    try {
+      expect([rados.mon.config.entity.name, rados.mon.config.msMode]).to.deep.equal(['client.app', 'secure'])
+      expect((await rados.openPool('data')).with(withGetters({ namespace: 'shop' })).namespace).to.equal('shop')
+    } finally {
+      await rados.close()
+    }
+  })
+
+  it('connect() refuses Ceph options that are getters of config, which it cannot enumerate', async () => {
+    const error = await rejection(fixture.open({ config: withGetters({ ms_mode: 'secure' }) }), TypeError)
+    expect(error.message).to.include('option config')
+  })
+})
 
 describe('Rados and its osdmap', () => {
   const fixture = useFixture()

@@ -167,7 +167,7 @@ export interface CloseOptions {
 export const confKinds = {
   msMode: ['legacy', 'crc', 'secure'],
   clientDir: 'string',
-  settings: 'object'
+  settings: 'record'
 } as const satisfies OptionKinds<ConfOptions>
 
 export const closeKinds = {

@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { mkdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { dirname, join, resolve, toNamespacedPath } from 'node:path'
-import { checkOptions, copyOptions, optionError } from '@cephwire/internal'
+import { optionError, readOptions } from '@cephwire/internal'
 import { checkDirectory, CONF_FILES, lockDirectory } from './conf.js'
 import { createTestMonitor } from './test-cluster.js'
 import { clusterOptionKinds } from './options.js'
@@ -46,12 +46,11 @@ const runKinds = {
  * @throws TestMonitorError if a port is in use, or the directory belongs to a real cluster or to a running test monitor
  */
 export async function runTestMonitor(init: RunTestMonitorOptions): Promise<never> {
-  checkOptions(init, runKinds, 'runTestMonitor')
+  init = readOptions(init, runKinds, 'runTestMonitor')
   for (const option of ['dir', 'signal', 'print'] as const) {
     if ((init as Partial<RunTestMonitorOptions> | undefined)?.[option] !== undefined) continue
     throw optionError('runTestMonitor', { option, message: 'is required', code: 'ERR_INVALID_ARG_TYPE' })
   }
-  init = copyOptions(init)
   const directory = resolve(init.dir)
   await checkDirectory(directory)
   init.signal.throwIfAborted()

@@ -2,7 +2,15 @@ import { join, posix, resolve } from 'node:path'
 import { createAuthServer, KeyServer } from '@cephwire/auth/server'
 import { formatEntityAddrvec } from '@cephwire/codec'
 import { ServiceId } from '@cephwire/auth'
-import { checkOptions, copyOptions, onAbort, optionError, setTimer, withDefaults } from '@cephwire/internal'
+import {
+  checkOptions,
+  copyOptions,
+  onAbort,
+  optionError,
+  readOptions,
+  setTimer,
+  withDefaults
+} from '@cephwire/internal'
 import { CommandTable } from './command/command-table.js'
 import { parseSignature } from './command/signature.js'
 import { formatConf, writeConfFiles } from './conf.js'
@@ -371,8 +379,8 @@ const hostText = (host: string): string => (host.includes(':') ? `[${host}]` : h
  * ```
  */
 export async function createTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  options = copyOptions(options, clusterOptionKinds)
   checkClusterOptions(options, 'createTestCluster')
-  options = copyOptions(options)
   const monitors = planMonitors(options).map(plan => new TestMonitor(plan))
   let cluster: TestCluster | undefined
   try {
@@ -392,6 +400,6 @@ export async function createTestCluster(options: TestClusterOptions = {}): Promi
 
 /** Starts a cluster as {@link createTestCluster} does, by default with one monitor. */
 export async function createTestMonitor(options: TestClusterOptions = {}): Promise<TestCluster> {
-  checkOptions(options, clusterOptionKinds, 'createTestMonitor')
+  options = readOptions(options, clusterOptionKinds, 'createTestMonitor')
   return createTestCluster({ ...options, monitors: options.monitors ?? 1 })
 }

@@ -93,3 +93,9 @@ function withWatchedMethods<T extends object>(object: T, onCall: () => void): T 
   }
   return object
 }
+
+/** Returns an instance of a class that has a getter for each of the values, as the settings service of an application does. */
+export function withGetters<T extends object>(values: T): T {
+  const getters = Object.entries(values).map(([name, value]) => [name, { get: (): unknown => value }] as const)
+  return Object.create(Object.defineProperties({}, Object.fromEntries(getters))) as T
+}

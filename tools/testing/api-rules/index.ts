@@ -7,7 +7,7 @@ import { Readable, Writable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { expect } from 'chai'
 import { rejection } from '../async.js'
-import { ArgumentSpy } from './arguments.js'
+import { ArgumentSpy, withGetters } from './arguments.js'
 import {
   faultsOfResult,
   isAsync,
@@ -20,6 +20,7 @@ import {
 } from './inspect.js'
 import { expectOwnBuffers } from './ownership.js'
 
+export { withGetters } from './arguments.js'
 export { expectStoppedByDestroy } from './cancellation.js'
 export { sharedMutable } from './inspect.js'
 export { expectBufferFreed, transfer } from './ownership.js'
@@ -305,10 +306,17 @@ function itFollowsTheMethodRules<Subject extends object>(
       expect(await failureOf(() => call(object, { signal: 1 }))).to.be.instanceOf(TypeError)
     })
 
-    it(`${title} fails with the reason of an aborted signal`, async () => {
-      const object = await subject()
+    it(`${title} fails with the reason of an aborted signal, also if the options are getters`, async () => {
       const reason = new Error('the reason')
-      expect(await failureOf(() => call(object, { signal: AbortSignal.abort(reason) }))).to.equal(reason)
+      const signal = AbortSignal.abort(reason)
+      const spy = new ArgumentSpy()
+      const error = await spy.during(await subject(), member, watched => failureOf(() => call(watched, { signal })))
+      expect(error).to.equal(reason)
+      const isOptions = (argument: unknown): argument is object =>
+        isObject(argument) && Reflect.get(argument, 'signal') === signal
+      const { args, repeat } = spy.calls.find(({ args }) => args.some(isOptions))!
+      const getters = args.map(argument => (isOptions(argument) ? withGetters(argument) : argument))
+      expect(await failureOf(() => repeat(getters))).to.equal(reason)
     })
   }
 

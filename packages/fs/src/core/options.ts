@@ -298,7 +298,7 @@ export const handleSetXattrKinds = {
 } as const satisfies OptionKinds<HandleSetXattrOptions>
 export const setXattrKinds = { ...xattrKinds, ...handleSetXattrKinds } as const satisfies OptionKinds<SetXattrOptions>
 export const createSnapshotKinds = {
-  metadata: 'object',
+  metadata: 'record',
   ...callKinds
 } as const satisfies OptionKinds<CreateSnapshotOptions>
 

@@ -1,5 +1,5 @@
 import { CephError } from '@cephwire/codec'
-import { checkOptions } from '@cephwire/internal'
+import { checkOptions, copyOptions } from '@cephwire/internal'
 import { Tag } from '../constants.js'
 import { MAX_SEGMENTS, PREAMBLE_BYTES, preambleCrc } from '../frames/frame.js'
 import { ReceiveBuffer } from '../frames/receive-buffer.js'
@@ -71,7 +71,7 @@ export class RecordedSession {
   constructor(init: RecordedSessionInit) {
     checkOptions(init, { fromStart: 'boolean', limits: limitKinds }, 'RecordedSession')
     const { fromStart } = init
-    const limits = resolveLimits(init.limits)
+    const limits = resolveLimits(copyOptions(init.limits, limitKinds))
     this.#fromStart = fromStart
     const context = { peer: '', phase: '' }
     const ownerOf = (from: Side): ParserOwner => ({

@@ -2,7 +2,13 @@ import { hostname } from 'node:os'
 import { NIL_UUID, redactKeys } from '@cephwire/codec/internal'
 import { copyData, copyOptions, homeDirectory, programDataDirectory } from '@cephwire/internal'
 import { settingError } from '../errors.js'
-import { defaultMonClientOptions, failOption, parseConfigEntity, verifyOptions } from '../options.js'
+import {
+  defaultMonClientOptions,
+  failOption,
+  monClientOptionKinds,
+  parseConfigEntity,
+  verifyOptions
+} from '../options.js'
 import { readCephArgsVariable } from './ceph-args.js'
 import { normalizeOptionName } from './ceph-conf.js'
 import { CephOptions } from './ceph-options.js'
@@ -66,8 +72,8 @@ export interface ResolvedConfig extends MonClientSettings {
  * @throws the signal's reason if it is aborted
  */
 export async function resolveConfig(options: MonClientOptions = {}, env?: Environment): Promise<ResolvedConfig> {
+  options = copyOptions(options, monClientOptionKinds)
   verifyOptions(options)
-  options = copyOptions(options)
   options.signal?.throwIfAborted()
   env = copyData(env) ?? options.env ?? process.env
   const overrides = await collectOverrides(options, env)

@@ -1,6 +1,6 @@
 import { promises as fs } from 'node:fs'
 import { hostname } from 'node:os'
-import { copyData, copyOptions, raceSignal } from '@cephwire/internal'
+import { copyData, raceSignal } from '@cephwire/internal'
 import { CephError, parseEntityAddr } from '@cephwire/codec'
 import { checkCall } from '../call-options.js'
 import { traceLookup } from '../diagnostics.js'
@@ -34,7 +34,7 @@ export async function resolveMonitors(
   config: { readonly monitorSource: MonitorSource; readonly sources: Readonly<Record<string, string>> },
   options: DnsSrvOptions = {}
 ): Promise<ResolvedMonitors> {
-  checkCall(options, dnsSrvOptions, 'resolveMonitors')
+  options = checkCall(options, dnsSrvOptions, 'resolveMonitors')
   const source = copyData(config.monitorSource)
   const origin = config.sources['monitors']
   switch (source.kind) {
@@ -44,7 +44,7 @@ export async function resolveMonitors(
       return { monitors: source.monitors, errors: [] }
     case 'dns_srv':
       try {
-        return await resolveDnsSrv(source.srvName, copyOptions(options))
+        return await resolveDnsSrv(source.srvName, options)
       } catch (error) {
         // Report a DnsError only if DNS SRV was configured explicitly. As a fallback, it means missing configuration.
         if (!(error instanceof DnsError) || origin !== 'default') throw error

@@ -1,5 +1,5 @@
 import { cpus, machine, release, totalmem, version } from 'node:os'
-import { checkOptions, setTimer } from '@cephwire/internal'
+import { setTimer } from '@cephwire/internal'
 import { Errno } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MMgrClose, MMgrConfigure, MMgrOpen, MMgrReport } from '@cephwire/messages'
 import { runOrDestroy, Waiters, withTimeout } from '../abort.js'
@@ -75,11 +75,6 @@ const NO_COUNTERS = Uint8Array.of(1, 1, 0, 0, 0, 0)
  */
 export function registerService(context: ServiceContext, init: ServiceInit): RegisteredService {
   context.calls.closing.throwIfAborted()
-  checkOptions(
-    init,
-    { service: 'string', daemon: 'string', metadata: 'object', status: 'object' },
-    'mon.registerService'
-  )
   const { service, daemon, metadata = {}, status = {} } = init
   checkString(service, 'service')
   checkString(daemon, 'daemon')

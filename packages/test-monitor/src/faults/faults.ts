@@ -1,4 +1,4 @@
-import { checkOptions, copyOptions } from '@cephwire/internal'
+import { readOptions } from '@cephwire/internal'
 import type { Features, Uuid } from '@cephwire/codec'
 import type { OptionKinds } from '@cephwire/internal'
 
@@ -88,8 +88,7 @@ export class FaultSet {
 
   /** Adds faults. Setting a fault to undefined removes it. */
   set(faults: Faults): void {
-    checkOptions(faults, faultKinds, 'faults.set')
-    this.#faults = { ...this.#faults, ...copyOptions(faults) }
+    this.#faults = { ...this.#faults, ...readOptions(faults, faultKinds, 'faults.set') }
   }
 
   clear(): void {

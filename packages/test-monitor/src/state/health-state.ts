@@ -1,6 +1,6 @@
 import { formatEntityAddrvec } from '@cephwire/codec'
 import { OsdState, PoolFlag, poolFlagNames, PoolType } from '@cephwire/maps'
-import { checkOptions, copyOptions, withDefaults } from '@cephwire/internal'
+import { readOptions, withDefaults } from '@cephwire/internal'
 import { words } from '../format.js'
 import type { Optional } from '@cephwire/codec'
 import type { OsdMap } from '@cephwire/maps'
@@ -60,9 +60,9 @@ export class HealthState {
   }
 
   set(code: string, check: Optional<HealthCheck> & Pick<HealthCheck, 'summary'>): void {
-    checkOptions(check, checkKinds, 'health.set')
+    check = readOptions(check, checkKinds, 'health.set')
     const defaults: HealthCheck = { severity: 'HEALTH_WARN', summary: '', detail: [], muted: false }
-    this.#checks.set(code, withDefaults(defaults, copyOptions(check)))
+    this.#checks.set(code, withDefaults(defaults, check))
     this.#notify('health')
   }
 

@@ -102,6 +102,6 @@ export class LogState {
       channel: 'cluster',
       msg: ''
     }
-    return withDefaults(defaults, typeof given === 'string' ? { msg: given } : copyOptions(given))
+    return withDefaults(defaults, typeof given === 'string' ? { msg: given } : copyOptions(given, entryKinds))
   }
 }

@@ -1,6 +1,6 @@
 import { CEPH_FEATURES_ALL, CodecError, decode, encode } from '@cephwire/codec'
 import { defined, toBytes } from '@cephwire/codec/internal'
-import { checkOptions, copyOptions, toBuffer } from '@cephwire/internal'
+import { readOptions, toBuffer } from '@cephwire/internal'
 import type { BytesLike, Codec, Features, Optional } from '@cephwire/codec'
 import type { Notify, Topic } from './change-feed.js'
 
@@ -21,11 +21,11 @@ export function decodeOrKeep<T>(read: (bytes: Uint8Array) => T, bytes: Uint8Arra
 export type Fields<T> = Readonly<Record<Exclude<keyof T, 'encoding'>, unknown>>
 
 /**
- * Validates the keys of a partial update.
+ * Validates the keys of a partial update, and returns a copy of it.
  * @throws TypeError if `changes` has a key that is not a field of `struct`
  */
-export function checkFields(changes: object, struct: object, method: string): void {
-  checkOptions(changes, Object.fromEntries(Object.keys(struct).map(field => [field, 'any' as const])), method)
+export function readFields<T extends object>(changes: T, struct: object, method: string): T {
+  return readOptions(changes, Object.fromEntries(Object.keys(struct).map(field => [field, 'any' as const])), method)
 }
 
 /** State of a map for which only the latest epoch is stored: the mgrmap, fsmap or servicemap. */
@@ -72,8 +72,8 @@ export class MapState<T extends { readonly epoch: number } = { readonly epoch: n
 
   /** Commits a new epoch with the given fields replaced, and returns the epoch. */
   update(changed: Optional<T>): number {
-    checkFields(changed, this.#fields, `${this.#topic}.update`)
-    return this.#next({ ...this.#map, ...defined(copyOptions(changed)), epoch: this.epoch + 1 }, undefined)
+    changed = readFields(changed, this.#fields, `${this.#topic}.update`)
+    return this.#next({ ...this.#map, ...defined(changed), epoch: this.epoch + 1 }, undefined)
   }
 
   /** Commits a new epoch without changes, and returns the epoch. */

@@ -1,7 +1,7 @@
 import { defined } from '@cephwire/codec/internal'
 import { createMonMap, monsByRank } from '@cephwire/maps'
-import { checkOptions, copyData, copyOptions } from '@cephwire/internal'
-import { checkFields } from './map-state.js'
+import { checkOptions } from '@cephwire/internal'
+import { readFields } from './map-state.js'
 import type { EntityAddrvec, Optional } from '@cephwire/codec'
 import type { MonInfo, MonMap } from '@cephwire/maps'
 import type { Notify, Timekeeper } from './change-feed.js'
@@ -69,15 +69,15 @@ export class MonMapState {
       mons?: readonly MonInfo[] | undefined
     }
   ): void {
-    checkFields(changed, { ...this.#map, ...cipherFields } satisfies Fields<MonMap>, 'monmap.update')
+    changed = readFields(changed, { ...this.#map, ...cipherFields } satisfies Fields<MonMap>, 'monmap.update')
     const { mons, ...rest } = changed
     const map = { ...this.#map }
     delete map.encoding
     this.#map = createMonMap({
       ...map,
       removedRanks: new Set<number>(),
-      ...defined(copyOptions(rest)),
-      mons: copyData(mons) ?? monsByRank(map),
+      ...defined(rest),
+      mons: mons ?? monsByRank(map),
       epoch: map.epoch + 1,
       lastChanged: this.#time.now()
     })

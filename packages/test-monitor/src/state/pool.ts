@@ -48,7 +48,7 @@ const autoscaleModes = ['off', 'warn', 'on']
 /** ID of the rjenkins object name hash (`CEPH_STR_HASH_RJENKINS`). */
 const RJENKINS = 2
 
-const poolKinds = {
+export const poolKinds = {
   pgNum: 'size',
   pgpNum: 'size',
   size: 'size',
