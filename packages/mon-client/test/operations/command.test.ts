@@ -1,10 +1,17 @@
+import { constants } from 'node:buffer'
 import { TruncatedError } from '@cephwire/codec'
 import { CephFloat, InvalidCommandError } from '@cephwire/commands'
 import { decodeFront, encodeMessage, MMonCommand, MMonCommandAck } from '@cephwire/messages'
 import { thrown } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { CommandOutputError, MonCommandError } from '../../src/errors.js'
-import { commandRequest, decodeCommandReply, encodeCommand, prepareCommand } from '../../src/operations/command.js'
+import {
+  commandReplyOf,
+  commandRequest,
+  decodeCommandReply,
+  encodeCommand,
+  prepareCommand
+} from '../../src/operations/command.js'
 import { printed } from '../support/canary.js'
 import { FSID, received } from '../support/monmaps.js'
 import type { CommandReply, MonCommand } from '../../src/operations/command.js'
@@ -124,6 +131,15 @@ describe('decodeCommandReply()', () => {
       CommandOutputError,
       "{ prefix: 'osd dump', format: 'json' }"
     )
+  })
+
+  it('json() drops a byte order mark', () => {
+    expect(answer(0, '', '\uFEFF{}').json()).to.deep.equal({})
+  })
+
+  it("json() of an output beyond the longest string throws Node's error, and does not blame the daemon", () => {
+    const reply = commandReplyOf({ r: 0, rs: '' }, Buffer.alloc(constants.MAX_STRING_LENGTH + 1), { prefix: 'x' })
+    expect(thrown(() => reply.json())).to.include({ code: 'ERR_STRING_TOO_LONG' })
   })
 
   it('json() reads a bare inf or nan as null, and leaves strings alone', () => {
