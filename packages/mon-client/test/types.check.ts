@@ -76,3 +76,7 @@ export function construction(value: unknown): MonClient {
   // @ts-expect-error: a client comes from connect()
   return new MonClient()
 }
+
+// Dependency injection containers take a class of this type as a key.
+// oxlint-disable-next-line typescript/no-explicit-any
+export const injectionToken: new (...args: any[]) => MonClient = MonClient

@@ -8,6 +8,10 @@ export function construction(value: unknown): Rados {
   return new Rados()
 }
 
+// Dependency injection containers take a class of this type as a key.
+// oxlint-disable-next-line typescript/no-explicit-any
+export const injectionToken: new (...args: any[]) => Rados = Rados
+
 // @ts-expect-error: a write op has no reading steps
 export type Read = WriteOp['read']
 
