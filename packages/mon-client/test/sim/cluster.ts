@@ -33,6 +33,8 @@ export class SimCluster {
   readonly cluster: TestCluster
   /** The priority of each numbered line that was written to the cluster log. */
   readonly lines: number[] = []
+  /** Every value that `debug_client` has had, in order, starting with unset. Consecutive values differ. */
+  readonly configValues: (string | undefined)[] = [undefined]
   readonly #init: SimClusterInit
   /** The active faults: each one's undo function, with the controller that cancels its timer. */
   readonly #ongoing = new Map<() => Promise<void> | void, AbortController>()
@@ -209,6 +211,7 @@ export class SimCluster {
         }
         break
       case 'config':
+        if (change.value !== this.configValues.at(-1)) this.configValues.push(change.value)
         state.config.set('global', 'debug_client', change.value)
         break
       case 'lines':

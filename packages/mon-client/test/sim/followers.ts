@@ -143,13 +143,19 @@ function followLog({ lines }: SimCluster, { level }: FollowerInit): Follower {
 /** Log levels in order of increasing severity. The index of a level is its priority on the wire. */
 export const LEVELS: readonly LogLevel[] = ['debug', 'info', 'sec', 'warn', 'error']
 
-function followConfig({ cluster: { state } }: SimCluster): Follower {
+/**
+ * Checks that the configurations are a subsequence of the cluster's. A slow consumer gets only the latest, so it may get
+ * the same configuration twice, but only if the cluster has had another in between.
+ */
+function followConfig({ cluster: { state }, configValues }: SimCluster): Follower {
   let last = ''
+  let index = -1
   const text = (values: Iterable<readonly [string, string]>): string => JSON.stringify([...values].sort())
   return follower({
     watch: (client, options) => client.watch.config(options),
     take(values: ReadonlyMap<string, string>) {
-      const wrong = text(values) === last ? `the same configuration again, ${last}` : undefined
+      index = configValues.indexOf(values.get('debug_client'), index + 1)
+      const wrong = index < 0 ? `configuration ${text(values)} after ${last}, without such a change` : undefined
       last = text(values)
       return wrong
     },
