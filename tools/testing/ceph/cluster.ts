@@ -91,6 +91,8 @@ export interface Cluster {
   rbd: (args: readonly string[], options?: RunOptions) => Promise<Finished>
   /** Starts a Python program with this release's Ceph bindings. Its argument is the path of ceph.conf. */
   python: (program: string) => ChildProcessByStdio<Writable, Readable, null>
+  /** Runs a Python program to completion. Unlike `python()`, it captures stderr. */
+  runPython: (program: string, options?: RunOptions) => Promise<Finished>
   /**
    * Restarts a daemon of `daemons`. The default, SIGTERM, shuts it down cleanly, so that a memstore OSD keeps its data.
    */
@@ -256,6 +258,10 @@ class RealCluster implements Cluster {
   async rbd(args: readonly string[], options: RunOptions = {}): Promise<Finished> {
     const words = args.map(word => word.replace(this.#home.host, this.#home.inner))
     return await run(this.#home.command('rbd', ...words), options)
+  }
+
+  async runPython(program: string, options: RunOptions = {}): Promise<Finished> {
+    return await run(this.#home.python(program), options)
   }
 
   python(program: string): ChildProcessByStdio<Writable, Readable, null> {

@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -26,7 +25,7 @@ const IMAGES = sized(3, 8)
 const generator = `
 import json, random, rados, rbd, sys
 random.seed(${SEED})
-cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_default_clone_format': '2'})
+cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_default_clone_format': '2', 'err_to_stderr': 'true'})
 cluster.connect()
 pools = [cluster.open_ioctx(name) for name in ['rbd', 'other']]
 api, made = rbd.RBD(), []
@@ -59,8 +58,8 @@ for i in range(${IMAGES}):
         source = pools[parent['pool']].dup() if hasattr(io, 'dup') else pools[parent['pool']]
         source.set_namespace(parent['namespace'])
         where = io.dup()
-        if parent['striped'] and not stripe:
-            # The clone would inherit a stripe unit that may exceed its object size.
+        if not stripe and parent['stripe_unit'] > 1 << order:
+            # The clone would inherit a stripe unit that exceeds its object size. That of an unstriped parent is its object size.
             stripe = {'stripe_unit': 1 << order, 'stripe_count': 1}
         api.clone(source, parent['name'], random.choice(parent['snapshots']), where, name, features, order, **stripe)
     else:
@@ -73,7 +72,8 @@ for i in range(${IMAGES}):
         for _ in range(3):
             change(image)
         snapshots = [each['name'] for each in image.list_snaps()]
-    made.append({'pool': pools.index(io), 'namespace': io.get_namespace(), 'name': name, 'snapshots': snapshots, 'striped': bool(stripe)})
+        unit = image.stripe_unit()
+    made.append({'pool': pools.index(io), 'namespace': io.get_namespace(), 'name': name, 'snapshots': snapshots, 'stripe_unit': unit})
 
 # Larger than one read batch: an extent that starts with zeros, an all-zero extent, and many small stripes.
 io = cluster.open_ioctx('rbd')
@@ -144,11 +144,9 @@ for (const release of releasesUnderTest()) {
       await cluster.ask('osd erasure-code-profile set small k=2 m=1 crush-failure-domain=osd')
       await cluster.ask('osd pool create coded 2 2 erasure small')
       await cluster.ask('osd pool set coded allow_ec_overwrites true')
-      const python = cluster.python(generator)
-      const output = bytesOf(python.stdout)
-      const [code] = (await once(python, 'exit')) as [number]
-      expect(code, 'librbd').to.equal(0)
-      made = JSON.parse((await output).toString()) as Made[]
+      const { code, stdout, stderr } = await cluster.runPython(generator, { timeout: 180_000 })
+      expect(code, `librbd: ${stderr}`).to.equal(0)
+      made = JSON.parse(stdout.toString()) as Made[]
       rados = await connect({ conf: cluster.conf })
       rbd = new Rbd(rados)
     })
