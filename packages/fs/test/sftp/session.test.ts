@@ -66,6 +66,8 @@ describe('serveSftp() with a scripted cluster', () => {
     const random = createRandom(SEED)
     for (let round = 0; round < sized(40, 2000); round++) {
       const { client, scene, handle, ended } = await begin()
+      // Damage can turn a request into a valid write at any offset, which waits for the MDS.
+      scene.mds.grantsMaxSize = true
       const attrs = attrsOf({ size: 1n, owner: [1, 1], mode: 0o600, times: [1, 1] })
       const bytes = Buffer.concat([
         packetOf(5, 1, handle, 0n, 4),

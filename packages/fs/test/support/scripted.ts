@@ -114,6 +114,8 @@ export class ScriptedMds implements MdsConnection {
   isDestroyed = false
   /** Kinds of messages that get their default reply. */
   readonly autoReply = { sessions: true, requests: true, flushes: true }
+  /** Whether a request for a larger `max_size` of the default file is granted. */
+  grantsMaxSize = false
   /** Replaces the default reply of a request unless it returns undefined. */
   override: (request: Request) => ReplyInit | undefined = () => undefined
   /** Names of the messages that the client has sent. */
@@ -146,6 +148,7 @@ export class ScriptedMds implements MdsConnection {
     else if (name === 'MClientCaps') {
       this.updates.push({ ...value, tid })
       if (value.dirty !== 0 && this.autoReply.flushes) this.ackFlush()
+      if (value.maxSize > 0n && this.grantsMaxSize) this.caps(CapOp.Grant, { maxSize: value.maxSize })
     }
   }
 
