@@ -41,7 +41,12 @@ describeWithTestbed(testbed => {
       const usage = (): number => [...files.values()].reduce((sum, { length }) => sum + length, 0)
       const isSettled = async (): Promise<boolean> =>
         (await libcephfs.call<string>('getXattr', dir, 'ceph.dir.rbytes')) === String(usage())
-      const settle = (): Promise<unknown> => until('the statistics show the usage', isSettled, { interval: 50 })
+      // Bytes that we have freed and the statistics may not show, and bytes that the neighbour has freed and our client may not have seen.
+      const freedBy = { us: 0, neighbour: 0 }
+      const settle = async (): Promise<void> => {
+        await until('the statistics show the usage', isSettled, { interval: 50 })
+        freedBy.us = 0
+      }
       let refusals = 0
 
       const change = async (path: string, data: Buffer, kind: 'write' | 'append' | 'stream'): Promise<void> => {
@@ -53,7 +58,11 @@ describeWithTestbed(testbed => {
         }
         // Lagging statistics let a volume exceed its quota. A file can then still be replaced, but only by data of known size.
         const shrinks = kind !== 'stream' && content.length <= old.length
-        const fits = usage() - old.length + content.length <= QUOTA_BYTES || shrinks
+        const spareBytes = QUOTA_BYTES - (usage() - old.length + content.length)
+        freedBy.us += kind === 'stream' ? old.length : Math.max(0, old.length - content.length)
+        // The client takes a decrease of the statistics for its own, so the neighbour's cancels as much of its credit.
+        const cancelledBytes = Math.min(freedBy.us, freedBy.neighbour)
+        const fits = spareBytes >= cancelledBytes || shrinks
         const code = await codeOf(
           fs.writeFile(path, kind === 'stream' ? pieces() : data, { flag: kind[0] === 'a' ? 'a' : 'w' })
         )
@@ -63,10 +72,16 @@ describeWithTestbed(testbed => {
         expect(found.equals(expected), `the content after a ${kind} with the result ${code}`).to.equal(true)
         if (code === undefined) return
         expect({ code, fits }, `a ${kind} of ${data.length} bytes`).to.deep.equal({ code: 'EDQUOT', fits: false })
-        refusals++
+        // A refusal is based on fresh statistics.
+        freedBy.neighbour = 0
         await settle()
+        // The data fits, and the statistics now show that.
+        if (spareBytes >= 0) return
+        refusals++
         expect(await codeOf(libcephfs.call('writeFile', path, content)), 'the result of libcephfs').to.equal('EDQUOT')
         files.set(path, await fs.readFile(path))
+        // libcephfs truncates the file before it refuses the data.
+        freedBy.neighbour = Math.max(0, found.length - files.get(path)!.length)
         await settle()
       }
 
@@ -76,21 +91,25 @@ describeWithTestbed(testbed => {
           kind => (path: string) => change(path, Buffer.alloc(random.below(500 * KiB), 1 + random.below(255)), kind)
         ),
         async path => {
-          // The space that we free is ours at once.
+          // The space that we free is ours at once, except for the credit that the neighbour cancels.
           const freed = files.get(path)
           if (freed === undefined) return
           await (random.below(2) === 0 ? fs.unlink(path) : fs.truncate(path).then(() => fs.rm(path)))
           files.delete(path)
+          freedBy.us += freed.length
           await change(pick(paths), freed, 'append')
         }
       ]
       for (let round = 0; round < ROUNDS; round++) {
         // The neighbour takes a file away, and we fill the volume and then exceed it.
         const taken = pick(paths)
+        freedBy.neighbour += files.get(taken)?.length ?? 0
         if (files.delete(taken)) await libcephfs.call('unlink', taken)
         await settle()
         await change(taken, Buffer.alloc(Math.max(0, QUOTA_BYTES - usage() - KiB), 1), 'write')
         await settle()
+        // Our client has either seen the decrease by now, or will see only the part that we have not filled.
+        freedBy.neighbour = Math.max(0, freedBy.neighbour - files.get(taken)!.length)
         for (let i = 0; i < 4; i++) await pick(steps)(pick(paths))
         await change(pick(paths), Buffer.alloc(2 * QUOTA_BYTES + 1, 2), round % 2 === 0 ? 'write' : 'stream')
       }
