@@ -18,11 +18,19 @@ export class ArgumentSpy {
   /** Paths of the values that were read after their call had returned, such as `arguments[1].limits.maxDataBytes`. */
   readonly lateReads = new Set<string>()
   readonly calls: RecordedCall[] = []
+  readonly #replace: (argument: unknown) => unknown
+
+  /** @param replace returns the value to pass instead of an argument */
+  constructor(replace = (argument: unknown): unknown => argument) {
+    this.#replace = replace
+  }
 
   /** Returns a function that calls `method` with stand-ins for its arguments. */
   readonly watch = <T extends Method>(method: T): T => {
     const { calls, lateReads } = this
-    return function (this: unknown, ...args: unknown[]): unknown {
+    const replace = this.#replace
+    return function (this: unknown, ...given: unknown[]): unknown {
+      const args = given.map(replace)
       let hasReturned = false
       const onRead = (path: string): void => {
         if (hasReturned) lateReads.add(path)

@@ -309,14 +309,13 @@ function itFollowsTheMethodRules<Subject extends object>(
     it(`${title} fails with the reason of an aborted signal, also if the options are getters`, async () => {
       const reason = new Error('the reason')
       const signal = AbortSignal.abort(reason)
-      const spy = new ArgumentSpy()
+      const object = await subject()
+      expect(await failureOf(() => call(object, { signal }))).to.equal(reason)
+      const spy = new ArgumentSpy(argument =>
+        isObject(argument) && Reflect.get(argument, 'signal') === signal ? withGetters(argument) : argument
+      )
       const error = await spy.during(await subject(), member, watched => failureOf(() => call(watched, { signal })))
       expect(error).to.equal(reason)
-      const isOptions = (argument: unknown): argument is object =>
-        isObject(argument) && Reflect.get(argument, 'signal') === signal
-      const { args, repeat } = spy.calls.find(({ args }) => args.some(isOptions))!
-      const getters = args.map(argument => (isOptions(argument) ? withGetters(argument) : argument))
-      expect(await failureOf(() => repeat(getters))).to.equal(reason)
     })
   }
 
