@@ -180,7 +180,7 @@ describe('options that a spread would miss', () => {
     )
   })
 
-  it('readOptions() takes a frozen object, and a proxy that throws for a name that it lacks', () => {
+  it('readOptions() takes a frozen object, and a proxy that throws or returns null for a name that it lacks', () => {
     const strict: ProxyHandler<object> = {
       get(target, name) {
         if (typeof name === 'string' && !(name in target)) throw new ReferenceError(name)
@@ -188,7 +188,8 @@ describe('options that a spread would miss', () => {
       }
     }
     const frozen = Object.freeze({ timeout: 1 })
-    for (const options of [frozen, new Proxy(frozen, strict), new Proxy(withGetters(frozen), strict)]) {
+    const lenient = new Proxy<object>(frozen, { get: (target, name): unknown => Reflect.get(target, name) ?? null })
+    for (const options of [frozen, lenient, new Proxy(frozen, strict), new Proxy(withGetters(frozen), strict)]) {
       expect(readOptions(options, kinds, 'connect')).to.deep.equal({ timeout: 1 })
     }
   })
