@@ -146,7 +146,10 @@ export interface MonClientOptions {
   readonly dial?: Dial | undefined
   /** Source of time and timers of the monitor client. Ops on OSDs are timed by the system clock, which is the default. */
   readonly clock?: Clock | undefined
-  /** Random number generator for the range [0, 1), like `Math.random`. Default: based on node:crypto. */
+  /**
+   * Random number generator for the range [0, 1), like `Math.random`. It draws the nonce of the client's address, so two clients on one
+   * host must not get the same numbers. Default: based on node:crypto.
+   */
   readonly random?: (() => number) | undefined
 }
 
