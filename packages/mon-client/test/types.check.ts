@@ -78,5 +78,5 @@ export function construction(value: unknown): MonClient {
 }
 
 // Dependency injection containers take a class of this type as a key.
-// oxlint-disable-next-line typescript/no-explicit-any
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- the type that they declare
 export const injectionToken: new (...args: any[]) => MonClient = MonClient

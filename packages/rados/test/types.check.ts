@@ -9,7 +9,7 @@ export function construction(value: unknown): Rados {
 }
 
 // Dependency injection containers take a class of this type as a key.
-// oxlint-disable-next-line typescript/no-explicit-any
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- the type that they declare
 export const injectionToken: new (...args: any[]) => Rados = Rados
 
 // @ts-expect-error: a write op has no reading steps
