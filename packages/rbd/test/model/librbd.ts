@@ -33,6 +33,9 @@ def close(spec):
         handles.pop(spec).close()
 
 def submit(image, type, offset, length, tag):
+    # A synchronous write is checked against the cached size, even if another client has announced a resize. size()
+    # reads the header again, but only after such a notification, so a client that sends none still fails the test.
+    image.size()
     if type == 'discard':
         image.write_zeroes(offset, length)
     else:
