@@ -86,7 +86,8 @@ for (const release of releasesUnderTest()) {
       let rados: Rados | undefined
       let librbd: Librbd | undefined
 
-      before(async () => {
+      // A failed run leaves its images behind, and would fail each later run on the same cluster.
+      beforeEach(async () => {
         const settings = {
           // memstore corrupts the data of snapshots.
           osd_objectstore: 'bluestore',
@@ -108,7 +109,7 @@ for (const release of releasesUnderTest()) {
         for (const pool of ['rbd', 'vms']) await mon.command({ prefix: 'osd pool create', pool, pg_num: 2 })
         await prepareCluster(rados)
       })
-      after(async () => {
+      afterEach(async () => {
         await librbd?.destroy()
         await rados?.destroy()
         await cluster?.stop()
