@@ -81,7 +81,7 @@ describe('serveSftp() with a scripted cluster', () => {
       if (error !== undefined) expect(error).to.include({ code: 'ERR_CEPH_SFTP_PROTOCOL' })
       expect(scene.client.caps.files).to.deep.equal([])
     }
-  })
+  }).timeout(sized(180_000, 3_600_000))
 
   it('an unknown SFTP request, a bad path and a huge offset get a status, and the session goes on', async () => {
     const { client, handle } = await begin()

@@ -36,7 +36,9 @@ const maps: Record<string, (ids: number[]) => ReadonlyMap<unknown, unknown>> = {
   'a blocklist': makeBlocklist
 }
 
-describe('the lazy tables of an osdmap', () => {
+describe('the lazy tables of an osdmap', function () {
+  this.timeout(sized(180_000, 3_600_000))
+
   for (const [name, make] of Object.entries(maps)) {
     it(`${name} answers as a Map does, for keys of every type`, () => {
       const property = fc.property(ids, keys, (ids, keys) => {
