@@ -75,11 +75,17 @@ def write(path, flags, mode, offset, data):
     kept.insert(0 if len(data) % 4 else len(kept), fd)
     if len(kept) > 2: os.close(kept.pop(0))
 
+# Linux fails with ESTALE if it learns during a rename that another client has moved a cached directory: moving the cached entry
+# needs the lock that the rename holds. So the source is looked up first, without a stat, which would make the other side flush.
+def rename(path, new):
+    os.close(os.open(path, os.O_PATH | os.O_NOFOLLOW))
+    os.rename(path, './' + new)
+
 calls = dict(describe=describe, write=write, truncate=os.truncate, mkdir=os.mkdir, chmod=os.chmod, chown=os.lchown,
     symlink=lambda path, target: os.symlink(target, path),
     mknod=lambda path, type, major, minor: os.mknod(path, type | 0o644, os.makedev(major, minor)),
     link=lambda path, new: os.link(path, './' + new, **NOFOLLOW),
-    rename=lambda path, new: os.rename(path, './' + new),
+    rename=rename,
     remove=lambda path: (os.rmdir if stat.S_ISDIR(os.lstat(path).st_mode) else os.unlink)(path),
     utimes=lambda path, atime, mtime: os.utime(path, ns=(int(atime), int(mtime)), **NOFOLLOW),
     setXattr=lambda path, name, value:
