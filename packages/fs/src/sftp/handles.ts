@@ -16,6 +16,8 @@ export interface SftpFile {
   readonly io: BulkIo
   /** The flags of `open()`. */
   readonly flags: number
+  /** Whether the file is a directory, which `open()` accepts for reading. */
+  readonly isDirectory: boolean
 }
 
 export interface SftpDir {
@@ -37,7 +39,9 @@ export class Handles {
     return this.#add(async () => {
       const handle = await open()
       try {
-        return { path, flags, handle, io: new BulkIo(handle, await handle.stat({ bigint: true }), this.#readingAhead) }
+        const stats = await handle.stat({ bigint: true })
+        const io = new BulkIo(handle, stats, this.#readingAhead)
+        return { path, flags, handle, io, isDirectory: stats.isDirectory() }
       } catch (error) {
         await handle.close().catch(() => undefined)
         throw error

@@ -29,7 +29,7 @@ import type { Client } from '../client/client.js'
 import type { FsPromises } from '../fs-promises.js'
 import type { StatsFs } from '../statfs.js'
 import type { User } from './attributes.js'
-import type { Handles } from './handles.js'
+import type { Handles, SftpFile } from './handles.js'
 import type { Claim } from './order.js'
 import type { Entry, PacketReader, Reply } from './protocol.js'
 
@@ -121,6 +121,11 @@ function fsync(packet: PacketReader, { handles }: Context): Job {
 
 // Attributes
 
+/** Returns the claims on the attributes of an open file. The mtime of a directory also changes with its entries. */
+function attributeClaims({ io, isDirectory }: SftpFile, access: (ino: bigint) => Claim): Claim[] {
+  return isDirectory ? [access(io.ino), reading(TREE)] : [access(io.ino)]
+}
+
 function stat(packet: PacketReader, { fs }: Context): Job {
   const path = packet.path()
   return inspect(() => fs.stat(path, { bigint: true }).then(attrsReply))
@@ -132,8 +137,8 @@ function lstat(packet: PacketReader, { fs }: Context): Job {
 }
 
 function fstat(packet: PacketReader, { handles }: Context): Job {
-  const { io, handle } = handles.file(packet.bytes())
-  return { claims: [reading(io.ino)], run: () => handle.stat({ bigint: true }).then(attrsReply) }
+  const file = handles.file(packet.bytes())
+  return { claims: attributeClaims(file, reading), run: () => file.handle.stat({ bigint: true }).then(attrsReply) }
 }
 
 function setstat(packet: PacketReader, context: Context): Job {
@@ -152,8 +157,8 @@ function lsetstat(packet: PacketReader, context: Context): Job {
 function fsetstat(packet: PacketReader, { handles, user }: Context): Job {
   const given = packet.bytes()
   const attrs = packet.attrs()
-  const { io, handle } = handles.file(given)
-  return { claims: [writing(io.ino)], run: () => setHandleAttrs(handle, user, attrs) }
+  const file = handles.file(given)
+  return { claims: attributeClaims(file, writing), run: () => setHandleAttrs(file.handle, user, attrs) }
 }
 
 function statvfsReply({ bsize, blocks, bfree, bavail, files, ffree }: StatsFs<bigint>, readOnly: boolean): Reply {

@@ -72,6 +72,22 @@ describeWithTestbed(testbed => {
       expect(await fs.readFile(`${dir}/.snap/s/file`, 'utf8')).to.equal('h')
     })
 
+    it('SFTP fstat and fsetstat of an open directory keep their order with the changes of its entries', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.writeFile(`${dir}/a`, '')
+      await fs.utimes(dir, 1000, 1000)
+      const { client } = await begin(dir)
+      const handle = await client.open('/', READ)
+
+      const [, { attrs }] = await Promise.all([client.call('rename', '/a', '/b'), client.call('fstat', handle)])
+      expect(attrs!.times![1], 'the mtime after a rename').to.be.above(1000)
+
+      const times = attrsOf({ times: [2000, 2000] })
+      await Promise.all([client.call('rename', '/b', '/c'), client.call('fsetstat', handle, times)])
+      expect(await fs.readdir(dir)).to.deep.equal(['c'])
+      expect((await fs.stat(dir)).mtimeMs, 'the mtime that was set after a rename').to.equal(2_000_000)
+    })
+
     it('SFTP read-ahead is dropped at once for a change by the same session, and after a second for any other', async () => {
       const { fs, dir } = await testbed.begin()
       await fs.writeFile(`${dir}/file`, Buffer.alloc(MiB, 'a'))

@@ -145,6 +145,24 @@ describe('serveSftp() with a scripted cluster', () => {
     expect(scene.osds.ops.map(op => String(op.data))).to.deep.equal(['first'])
   })
 
+  it('SFTP fstat and fsetstat of a regular file do not make its writes wait for a change of another name', async () => {
+    const { client, scene, handle } = await begin()
+    scene.mds.autoReply.requests = false
+    const replies = [client.status('remove', '/missing')]
+    await settle(scene)
+    const held = scene.mds.requests.at(-1)!
+    scene.mds.autoReply.requests = true
+    replies.push(
+      client.status('fstat', handle),
+      client.status('fsetstat', handle, attrsOf({ times: [1, 1] })),
+      client.status('write', handle, 0n, 'x')
+    )
+    await settle(scene)
+    expect(scene.osds.ops.map(op => String(op.data))).to.deep.equal(['x'])
+    scene.mds.reply({ result: -2 }, held)
+    expect(await Promise.all(replies)).to.deep.equal(['no such file', 'ok', 'ok', 'ok'])
+  })
+
   it('after an SFTP append has timed out, no later one takes its place', async () => {
     const { client, scene } = await begin()
     const handle = await client.open('/file', WRITE | APPEND)
