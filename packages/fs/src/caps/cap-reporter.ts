@@ -67,8 +67,18 @@ export class CapReporter {
     dirty.requestFlush()
   }
 
+  /** Returns whether I/O in flight uses a bit that has been revoked. Read-ahead that has outlived its handle does not count. */
+  isRevokeWaitingForIo(cap: HeldCap): boolean {
+    const { handles, refs } = this.#file
+    const used = bitsOf({ reads: refs.reads > 0 && handles.reads > 0, writes: refs.writes > 0 })
+    return (cap.held & ~cap.issued & used) !== 0
+  }
+
   /** Sends a flush or an update, if the MDS needs one. */
   report(cap: HeldCap): void {
+    // Either message would acknowledge the revoke. If it crossed a second revoke, the MDS would forget that the bits of the first
+    // are still in use, and let another client truncate or cache the file under the I/O.
+    if (this.isRevokeWaitingForIo(cap)) return
     const flush = this.#nextFlush(cap)
     if (flush === 'final') {
       // Giving Fw back in the same message saves the MDS a journal entry.

@@ -205,6 +205,9 @@ export class OpenFile {
     if (purpose === 'flush' && this.state.dirty.isFlushing) {
       return { reason: 'slow', hint: `${name} has not acknowledged the size of the file` }
     }
+    if (purpose === 'flush' && this.#cap !== undefined && this.#reporter.isRevokeWaitingForIo(this.#cap)) {
+      return { reason: 'osd', hint: 'no OSD has replied to an earlier read or write of the file, whose cap is revoked' }
+    }
     const suspect = 'another client may not be giving its cap back (see ceph health detail)'
     // An MDS of Ceph 16 ignores the request for a larger max size if the key does not allow the write.
     const key = purpose === 'write' && this.#may(Cap.FileWr) ? ', or a key with uid= may not write the file' : ''

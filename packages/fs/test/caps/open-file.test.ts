@@ -119,7 +119,7 @@ describe('caps', () => {
     await scene.settle()
     track(handle.write('next', 8))
     await scene.settle()
-    expect([holdsWrite(), mds.flushes.length, osds.ops.length]).to.deep.equal([true, 0, 1])
+    expect([mds.updates.length, osds.ops.length]).to.deep.equal([0, 1])
     osds.ops[0]!.complete()
     await scene.settle()
     expect([holdsWrite(), mds.flushes[0]!.size]).to.deep.equal([true, 8n])
@@ -129,6 +129,74 @@ describe('caps', () => {
     mds.caps(CapOp.Grant, { seq: 3 })
     await scene.settle()
     expect(osds.ops).to.have.length(2)
+  })
+
+  for (const [io, begin] of [
+    ['read', (handle: FileHandle) => handle.read(Buffer.alloc(4), 0, 4, 0)],
+    ['write', (handle: FileHandle) => handle.write('next', 8)]
+  ] as const) {
+    it(`neither an update nor a flush acknowledges a revoke while a ${io} uses the revoked bits, and sync() names the OSD`, async () => {
+      const { scene, handle } = await open()
+      const { mds, osds } = scene
+      await handle.write('more', 4)
+      osds.holdsReads = true
+      osds.holdsWrites = true
+      track<unknown>(begin(handle))
+      await scene.settle()
+      mds.caps(CapOp.Revoke, { caps: Cap.FileShared })
+      mds.caps(CapOp.Revoke, { caps: Cap.Pin, seq: 3 })
+      const [impatient, patient] = [track(handle.sync({ timeout: 2000 })), track(handle.sync())]
+      await scene.settle()
+      await scene.settle(2000)
+      expect(mds.updates).to.deep.equal([])
+      expect(impatient.error).to.include({ code: 'ERR_CEPH_FS_TIMEOUT', reason: 'osd' })
+      osds.ops.at(-1)!.complete()
+      await scene.settle()
+      expect(patient.state).to.equal('resolved')
+      expect(mds.updates.at(-1)).to.include({ seq: 3, caps: Cap.Pin })
+    })
+  }
+
+  it('a revoke of bits that the write in flight does not use is acknowledged at once, and sync() does not wait for that write', async () => {
+    const { scene, handle } = await open()
+    const { mds, osds } = scene
+    await handle.write('more', 4)
+    osds.holdsWrites = true
+    track(handle.write('next', 8))
+    await scene.settle()
+    mds.caps(CapOp.Revoke, { caps: Cap.FileWr })
+    await scene.settle()
+    expect(mds.updates.at(-1)).to.include({ seq: 2, caps: Cap.FileWr })
+    const sync = track(handle.sync())
+    await scene.settle()
+    expect([sync.state, mds.flushes[0]!.size]).to.deep.equal(['resolved', 8n])
+  })
+
+  it('a revoke that has waited for a write is acknowledged when Fw is granted again', async () => {
+    const { scene, handle } = await open()
+    const { mds, osds } = scene
+    osds.holdsWrites = true
+    track(handle.write('more', 4))
+    await scene.settle()
+    mds.caps(CapOp.Revoke, { caps: Cap.Pin })
+    mds.caps(CapOp.Grant, { caps: Cap.FileWr, seq: 3 })
+    await scene.settle()
+    expect(mds.updates.at(-1)).to.include({ seq: 3, caps: Cap.FileWr })
+  })
+
+  it('read-ahead that has outlived its stream does not delay the acknowledgement of a revoke', async () => {
+    const scene = await start()
+    const { mds, osds } = scene
+    await scene.fs.open('/file', 'a')
+    osds.holdsReads = true
+    const stream = scene.fs.createReadStream('/file').resume()
+    await scene.settle()
+    await scene.settle()
+    stream.destroy()
+    await scene.settle()
+    mds.caps(CapOp.Revoke, { caps: Cap.Pin })
+    await scene.settle()
+    expect(mds.updates.at(-1)).to.include({ seq: 2, caps: Cap.Pin | Cap.FileRd })
   })
 
   it('a file that closes during a revoke acknowledges the revoke of Fw before its release, which the MDS may ignore', async () => {
@@ -337,7 +405,7 @@ describe('caps', () => {
     await scene.setMap(2)
     scene.mds.caps(CapOp.Revoke, { caps: READ_ONLY })
     await scene.settle()
-    expect(new Set(scene.mds.updates.map(({ caps }) => caps & Cap.FileWr))).to.deep.equal(new Set([Cap.FileWr]))
+    expect(scene.mds.updates).to.deep.equal([])
     scene.osds.ops[0]!.complete()
     await scene.settle()
     expect(scene.mds.flushes.map(({ size }) => size)).to.deep.equal([8n])

@@ -237,6 +237,7 @@ export interface OsdOp {
 /** The part of Rados that the client uses. Every object has the content `data`. */
 class ScriptedOsds {
   epoch = 10
+  holdsReads = false
   holdsWrites = false
   /** Whether writes wait unsent until they are aborted. */
   isPaused = false
@@ -279,7 +280,7 @@ class ScriptedOsds {
       for (let hold; (hold = view.beforeSend?.()) !== undefined;) await hold
       await new Promise<void>(complete => {
         this.ops.push({ oid, view, offset, data, complete })
-        if (data === undefined || !this.holdsWrites) complete()
+        if (!(data === undefined ? this.holdsReads : this.holdsWrites)) complete()
       })
     }
     return {
