@@ -81,7 +81,14 @@ def rename(path, new):
     os.close(os.open(path, os.O_PATH | os.O_NOFOLLOW))
     os.rename(path, './' + new)
 
-calls = dict(describe=describe, write=write, truncate=os.truncate, mkdir=os.mkdir, chmod=os.chmod, chown=os.lchown,
+# truncate(2) can move the mtime back: from the future, or from the time of the host. The MDS does not raise time_warp_seq for that,
+# so Linux can keep the later mtime, and differ from every other client. ftruncate(2) sets the mtime explicitly, which raises it.
+def truncate(path, size):
+    fd = os.open(path, os.O_WRONLY)
+    os.ftruncate(fd, size)
+    os.close(fd)
+
+calls = dict(describe=describe, write=write, truncate=truncate, mkdir=os.mkdir, chmod=os.chmod, chown=os.lchown,
     symlink=lambda path, target: os.symlink(target, path),
     mknod=lambda path, type, major, minor: os.mknod(path, type | 0o644, os.makedev(major, minor)),
     link=lambda path, new: os.link(path, './' + new, **NOFOLLOW),
