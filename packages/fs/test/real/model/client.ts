@@ -16,8 +16,7 @@ export class LocalClient implements Client {
   readonly #fs: CephFs
   readonly #methods: Readonly<Record<string, (...args: never[]) => unknown>>
 
-  static async connect(options: CephFsOptions): Promise<LocalClient> {
-    const network = new Network()
+  static async connect(options: CephFsOptions, network = new Network()): Promise<LocalClient> {
     return new LocalClient(await connect({ ...options, dial: network.dial, timeout: 90_000 }), network)
   }
 
@@ -48,6 +47,7 @@ export class LocalClient implements Client {
       writeFile: fs.writeFile.bind(fs),
       rename: fs.rename.bind(fs),
       unlink: fs.unlink.bind(fs),
+      getXattr: fs.getXattr.bind(fs),
       mkdir: fs.mkdir.bind(fs),
       rmdir: fs.rmdir.bind(fs),
       readdir: async (path: string) => (await fs.readdir(path)).sort(),

@@ -16,6 +16,8 @@ export interface Clients {
   knowsSizes(side: Side): boolean
   /** Whether an eviction of our client is under way. Until the client learns of it, it trusts the sizes under its caps. */
   readonly mayBeEvicted: boolean
+  /** Whether `touchAttributes()` runs beside the steps. Most steps then make the MDS revoke our Fw for a truncation. */
+  readonly touchesAttributes: boolean
 }
 
 /** A file in a snapshot. */
@@ -49,6 +51,7 @@ export class ModelFile {
   /** States that the change in flight can leave if it is interrupted. */
   #inFlight: { readonly versions: readonly Buffer[]; readonly newPath?: string; readonly mayVanish?: true } | undefined
   #renames = 0
+  #modeChanges = 0
 
   constructor(id: number, directories: readonly string[], clients: Clients, random: Random) {
     this.id = id
@@ -66,6 +69,7 @@ export class ModelFile {
   async step(): Promise<void> {
     if (!this.#clients.mayBeEvicted) this.#recentSizes.clear()
     const side = this.pickSide()
+    const revokeWeight = this.#clients.touchesAttributes ? 80 : 0
     const steps: readonly (readonly [weight: number, run: () => Promise<void>])[] = [
       [20, () => this.write(side)],
       [12, () => this.#truncate(side).then(() => this.write(this.pickSide()))],
@@ -80,7 +84,9 @@ export class ModelFile {
       [3, () => this.#rename(side)],
       [2, () => this.#replace(side)],
       [7, () => this.#raceWithTruncation(side)],
-      [4, () => this.#raceOfWrites()]
+      [4, () => this.#raceOfWrites()],
+      [revokeWeight, () => this.write('cephwire').then(() => this.#truncate('libcephfs'))],
+      [revokeWeight, () => this.#raceWithTruncation('cephwire')]
     ]
     let choice = this.#random.below(steps.reduce((sum, [weight]) => sum + weight, 0))
     await steps.find(([weight]) => (choice -= weight) < 0)![1]()
@@ -100,6 +106,21 @@ export class ModelFile {
 
   async close(side: Side): Promise<void> {
     if (this.#openBy.delete(side)) await this.#call(side, 'close', this.id)
+  }
+
+  /**
+   * Changes the mode with libcephfs, or reads an xattr with our client. The first revokes a bit of our cap, and the second
+   * gets that bit again, with a new seq. Unlike `stat()`, neither makes a writer flush. It may run beside a step.
+   */
+  async touchAttributes(side: Side): Promise<void> {
+    const call =
+      side === 'libcephfs'
+        ? this.#clients.call(side, 'chmod', this.path, ++this.#modeChanges % 2 === 0 ? 0o644 : 0o664)
+        : this.#clients.call(side, 'getXattr', this.path, 'user.missing')
+    await call.catch((error: unknown) => {
+      // A step may be renaming or replacing the file.
+      if (!['ENODATA', 'ENOENT', 'ESTALE'].includes((error as NodeJS.ErrnoException).code!)) throw error
+    })
   }
 
   /** Reads the whole file, or its version in a snapshot, and compares it with the model. */

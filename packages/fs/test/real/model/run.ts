@@ -28,6 +28,8 @@ export interface Scenario<Ours extends Client = Client> {
   readonly pool?: string
   /** With two ranks libcephfs sometimes reports an old size, even if the writer is libcephfs too. */
   readonly hasTwoRanks?: boolean
+  /** Whether libcephfs changes the modes of the files, and our client reads their xattrs, while the steps run. */
+  readonly touchesAttributes?: boolean
 }
 
 export interface RunOptions {
@@ -83,6 +85,10 @@ export class Run<Ours extends Client> implements Clients {
     return Promise.race([call, hang]).finally(() => settled.abort())
   }
 
+  get touchesAttributes(): boolean {
+    return this.#scenario.touchesAttributes === true
+  }
+
   knowsSizes(side: Side): boolean {
     return side === 'cephwire' || this.#scenario.hasTwoRanks !== true || this.#isRemounted
   }
@@ -134,7 +140,7 @@ export class Run<Ours extends Client> implements Clients {
       }
     })
     // After a failed step the fault may wait for traffic that never comes.
-    await Promise.all([steps, fault])
+    await Promise.all([steps, fault, this.touchesAttributes && this.#touchAttributesDuring(steps)])
     if (!hasFault || lossCode === undefined) return
     const error = await this.call('cephwire', 'size', this.#options.root).catch((error: unknown) => error)
     expect(error, 'the result of a call after the fault').to.have.property('code', lossCode)
@@ -142,6 +148,17 @@ export class Run<Ours extends Client> implements Clients {
     this.#ours = await this.#scenario.connect()
     this.mayBeEvicted = false
     await this.#eachFile(file => file.recover())
+  }
+
+  async #touchAttributesDuring(steps: Promise<void>): Promise<void> {
+    const state = { isOver: false }
+    void Promise.allSettled([steps]).then(() => (state.isOver = true))
+    const loops = (['cephwire', 'libcephfs'] as const).map(side =>
+      this.#eachFile(async file => {
+        while (!state.isOver) await file.touchAttributes(side)
+      })
+    )
+    await Promise.all(loops)
   }
 
   /** Returns whether an error is the expected result of a fault that ends our client. */

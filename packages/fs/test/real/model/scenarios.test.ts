@@ -9,6 +9,7 @@ import { until } from '@cephwire/testing/async'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { describeWithTestbed } from '../fixture.js'
+import { Network } from '../support/network.js'
 import { EXITED, Remote } from '../support/remote.js'
 import { LocalClient } from './client.js'
 import { Run } from './run.js'
@@ -18,6 +19,8 @@ import type { Client } from './client.js'
 import type { Scenario } from './run.js'
 
 const ROUNDS = sized(2, 60)
+/** One-way delay of a distant MDS. A revoke and its acknowledgement then take almost as long as the write of a race. */
+const MDS_DELAY_MS = 10
 const WORKER_SOURCE = fileURLToPath(new URL('worker.ts', import.meta.url))
 
 interface Subtree {
@@ -56,6 +59,13 @@ describeWithTestbed(testbed => {
     }
 
     it('files and snapshots equal the model in a calm cluster', () => run({ connect }))
+
+    it('files and snapshots equal the model while modes change, xattrs are read, and the MDS is distant', async () => {
+      await run({
+        connect: () => LocalClient.connect({ conf: testbed.cluster.conf, fs: 'first' }, new Network(MDS_DELAY_MS)),
+        touchesAttributes: true
+      })
+    })
 
     it('files and snapshots equal the model while connections are cut and messages of the MDS are lost', async () => {
       await run({

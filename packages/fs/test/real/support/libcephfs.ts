@@ -64,6 +64,7 @@ methods = {
     'writeFile': lambda path, data: opened(path, os.O_WRONLY | os.O_CREAT, lambda fd: replace(fd, data)),
     'rename': lambda old, new: fs.rename(old, new),
     'unlink': lambda path: fs.unlink(path),
+    'chmod': lambda path, mode: fs.chmod(path, mode),
     'mkdir': lambda path: fs.mkdir(path, 0o755),
     'rmdir': lambda path: fs.rmdir(path),
     'readdir': names,

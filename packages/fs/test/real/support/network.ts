@@ -15,10 +15,16 @@ type DaemonType = 'mon' | 'mds' | 'osd' | 'mgr'
 export class Network {
   /** Number of connections that each type of daemon has accepted so far. */
   readonly accepted: Record<DaemonType, number> = { mon: 0, mds: 0, osd: 0, mgr: 0 }
+  readonly #mdsDelay: number
   readonly #streams = new Set<Duplex>()
   #osdDelay: Promise<void> | undefined
   /** The pending cut, which waits for bytes that an MDS connection carries in this direction. */
   #cut: { readonly direction: 'in' | 'out'; readonly done: () => void } | undefined
+
+  /** @param mdsDelay one-way delay of the connections to an MDS, in milliseconds */
+  constructor(mdsDelay = 0) {
+    this.#mdsDelay = mdsDelay
+  }
 
   /** Holds back all that is sent to OSDs during the next `millis` milliseconds. */
   delayOsds(millis: number): void {
@@ -34,14 +40,22 @@ export class Network {
     const socket = connect({ host, port, noDelay: true })
     let type: DaemonType | undefined
     let received = 0
+    // Timers of equal duration fire in the order in which they were set.
+    const delayed = (deliver: () => unknown): void =>
+      void (type === 'mds' && this.#mdsDelay > 0 ? setTimeout(this.#mdsDelay).then(deliver) : deliver())
     const stream = new Duplex({
       read: () => undefined,
       write: (chunk: Buffer, _, done) => {
         if (type === 'mds' && this.#cutsAt('out')) return done()
+        if (type === 'mds' && this.#mdsDelay > 0) {
+          const copy = Buffer.from(chunk)
+          delayed(() => socket.write(copy))
+          return done()
+        }
         if (type !== 'osd' || this.#osdDelay === undefined) return void socket.write(chunk, done)
         void this.#osdDelay.then(() => socket.write(chunk, done))
       },
-      final: done => void socket.end(done),
+      final: done => delayed(() => socket.end(done)),
       destroy: (error, done) => {
         this.#streams.delete(stream)
         socket.destroy()
@@ -56,9 +70,9 @@ export class Network {
         received += chunk.length
         if (type !== undefined) this.accepted[type]++
       }
-      stream.push(chunk)
+      delayed(() => stream.push(chunk))
     })
-    socket.on('end', () => stream.push(null))
+    socket.on('end', () => delayed(() => stream.push(null)))
     socket.on('error', error => stream.destroy(error))
     return stream
   }
