@@ -12,14 +12,20 @@ interface FsMutant extends Mutant {
   readonly finding: RegExp
 }
 
-const mutant = (what: string, file: string, [code, instead]: readonly [string, string], finding: RegExp): FsMutant => {
+const mutant = (
+  what: string,
+  file: string,
+  [code, instead]: readonly [string, string],
+  finding: RegExp,
+  scenario = 'in a calm cluster'
+): FsMutant => {
   return {
     what,
     file: `fs/src/${file}`,
     code,
     instead,
     finding,
-    tests: ['test/real/model/scenarios.test.ts', 'in a calm cluster']
+    tests: ['test/real/model/scenarios.test.ts', scenario]
   }
 }
 
@@ -41,6 +47,20 @@ const mutants: readonly FsMutant[] = [
     'mds/held-cap.ts',
     ['this.held |= caps', 'this.held = caps'],
     / has \d+ (at offset|bytes)/
+  ),
+  mutant(
+    'the flush that acknowledges a revoke keeps Fw',
+    'caps/cap-reporter.ts',
+    ["const keepsFw = flush === 'none' &&", "const keepsFw = flush !== 'final' &&"],
+    / has \d+ (at offset|bytes)/,
+    'the MDS is distant'
+  ),
+  mutant(
+    'a revoke is acknowledged while a write uses its bits',
+    'caps/cap-reporter.ts',
+    ['if (this.isRevokeWaitingForIo(cap)) return', ''],
+    / has \d+ (at offset|bytes)/,
+    'the MDS is distant'
   )
 ]
 

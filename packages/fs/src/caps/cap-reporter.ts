@@ -4,6 +4,9 @@
     update      gives revoked bits back, and names the wanted bits and the max size
     flush       an update that also carries the size and the mtime, and is acknowledged
     flushsnap   reports the size and the mtime that the file has in a new snapshot
+
+  The MDS takes any larger size, even one from before a truncation. So a size is sent only while the MDS counts Fw as held. A message
+  that acknowledges the revoke of Fw also gives Fw back: if it kept Fw and crossed a second revoke, the MDS would forget Fw.
 */
 import { setTimer } from '@cephwire/internal'
 import { encodeMessage } from '@cephwire/messages'
@@ -110,10 +113,9 @@ export class CapReporter {
   /** Returns the bits and the max size that the file needs once it has sent the given flush. */
   #demandAfter(flush: Flush): CapDemand {
     const { dirty, handles, usedBits, wantedMaxSize } = this.#file
-    // Fw is kept until an interim flush is acknowledged. The flush may have to be sent again, and without Fw another client
-    // could truncate the file before that.
-    const keepsFw = flush !== 'final' && !dirty.isClean
-    const writes = handles.writes > 0 || (keepsFw && dirty.hasUnsent)
+    // Only a flush gives Fw back while writes are unflushed. The MDS lets no other client truncate until that flush is journaled.
+    const keepsFw = flush === 'none' && !dirty.isClean
+    const writes = handles.writes > 0 || (flush !== 'final' && dirty.hasUnsent)
     return {
       used: usedBits | (keepsFw ? Cap.FileWr : 0),
       wanted: Cap.FileShared | bitsOf({ reads: handles.reads > 0, writes }),
@@ -167,7 +169,9 @@ export class CapReporter {
       oldestFlushTid: tid,
       flags: sharesJournal ? 0 : CapsFlag.Sync
     }
-    if (!file.isSnapContextCurrent) this.flushSnap(cap)
+    // No flushsnap may follow a flush that gives Fw back, and the message about a new snapshot may already be in flight.
+    const isLastChance = (cap.held & Cap.FileWr) === 0 && file.mayHaveHardLinks
+    if (!file.isSnapContextCurrent || isLastChance) this.flushSnap(cap)
     cap.session.send({ tid, ...encodeMessage(clientCaps, this.#lastFlush) })
   }
 

@@ -288,7 +288,8 @@ export class OpenFile {
     this.state.takeSize(inode)
     if (cap !== undefined) {
       Object.assign(cap, { realm, issueSeq: seq, migrateSeq: mseq })
-      this.#takeGrant(cap, { seq, caps, wanted, maxSize: inode.maxSize, layout: inode.layout, poolNs: inode.poolNs })
+      const { maxSize, layout, poolNs, nlink } = inode
+      this.#takeGrant(cap, { seq, caps, wanted, maxSize, layout, poolNs, nlink })
     }
     this.state.takePrivileges(inode, cap?.issued ?? 0)
     if (this.#cap?.session === session) this.state.takeRealms(realms)
@@ -342,10 +343,13 @@ export class OpenFile {
 
   #takeGrant(
     cap: HeldCap,
-    grant: Pick<MClientCaps, 'seq' | 'caps' | 'wanted' | 'maxSize' | 'layout' | 'poolNs'>
+    grant: Pick<MClientCaps, 'seq' | 'caps' | 'wanted' | 'maxSize' | 'layout' | 'poolNs' | 'nlink'>
   ): void {
     if ((cap.issued & ~grant.caps & (Cap.AuthShared | Cap.LinkShared)) !== 0) this.state.mayHaveNewPermissions = true
     if (cap.issued !== 0) this.state.noteChangedBits(cap.issued ^ grant.caps)
+    // Outside of subvolumes, a file keeps the snap realm that it got with its first hard link.
+    this.state.mayHaveHardLinks ||=
+      grant.nlink > 1 || cap.realm === this.state.ino || (grant.caps & Cap.LinkShared) === 0
     this.state.hasCheckedFlushes ||= cap.session.checksFlushes
     cap.takeGrant(grant)
     this.state.takeLayout(grant)
@@ -354,11 +358,11 @@ export class OpenFile {
   /** Holds new writes back until those with the old snap context are flushed, and the new context is known. */
   invalidateSnapContext(): void {
     const cap = this.#cap
-    // A flush in flight may reach the MDS after the snapshot, so it is repeated for the snapshot. That needs a live
-    // session: once the session has lapsed, another client may have truncated the file, and the size would be wrong.
+    // A flush in flight may reach the MDS after the snapshot, so it is repeated for the snapshot. That needs Fw and a live
+    // session: without them, another client may have truncated the file, and the size would be wrong.
     const { isSnapContextCurrent, dirty } = this.state
     const hasCrossed = isSnapContextCurrent && !dirty.isClean && !dirty.hasUnsent
-    if (hasCrossed && cap?.session.isLive === true) {
+    if (hasCrossed && cap?.session.isLive === true && (cap.held & Cap.FileWr) !== 0) {
       this.#reporter.flushSnap(cap)
       cap.session.flushJournal()
     }

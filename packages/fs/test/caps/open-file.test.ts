@@ -6,6 +6,7 @@ import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { capOf, file, FILE_INO, mapOf, MiB, READ_WRITE, realm, track, useScenes } from '../support/scripted.js'
 import type { MdsMap } from '@cephwire/maps'
+import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { FileHandle } from '../../src/index.js'
 import type { Scene } from '../support/scripted.js'
 
@@ -107,7 +108,7 @@ describe('caps', () => {
     expect(scene.mds.flushes).to.have.length(1)
   })
 
-  it('a revoked Fw is released only after the write in flight and the acknowledgement of its flush', async () => {
+  it('a revoked Fw is given back after the write in flight, by the flush of its size', async () => {
     const { scene, handle } = await open()
     const { mds, osds } = scene
     const holdsWrite = (): boolean => (mds.updates.at(-1)!.caps & Cap.FileWr) !== 0
@@ -122,7 +123,7 @@ describe('caps', () => {
     expect([mds.updates.length, osds.ops.length]).to.deep.equal([0, 1])
     osds.ops[0]!.complete()
     await scene.settle()
-    expect([holdsWrite(), mds.flushes[0]!.size]).to.deep.equal([true, 8n])
+    expect([holdsWrite(), mds.flushes[0]!.size]).to.deep.equal([false, 8n])
     mds.ackFlush()
     await scene.settle()
     expect([holdsWrite(), osds.ops.length]).to.deep.equal([false, 1])
@@ -199,20 +200,100 @@ describe('caps', () => {
     expect(mds.updates.at(-1)).to.include({ seq: 2, caps: Cap.Pin | Cap.FileRd })
   })
 
-  it('a file that closes during a revoke acknowledges the revoke of Fw before its release, which the MDS may ignore', async () => {
-    const { scene, handle } = await open()
-    const { mds } = scene
-    mds.autoReply.flushes = false
-    await handle.write('more', 4)
-    mds.caps(CapOp.Revoke, { caps: READ_ONLY })
+  it('a file that closes during a revoke acknowledges the revoke before its release, which the MDS may ignore', async () => {
+    const scene = await start()
+    const { mds, osds } = scene
+    osds.holdsReads = true
+    const stream = scene.fs.createReadStream('/file').resume()
     await scene.settle()
-    track(handle.close())
     await scene.settle()
-    expect(mds.updates.at(-1)).to.include({ caps: READ_WRITE })
-    mds.ackFlush()
+    const before = mds.updates.length
+    mds.caps(CapOp.Revoke, { caps: Cap.Pin })
     await scene.settle()
-    expect(mds.updates.at(-1)).to.include({ caps: READ_ONLY })
+    expect(mds.updates).to.have.length(before)
+    stream.destroy()
+    await scene.settle()
+    expect(mds.updates.at(-1)).to.include({ seq: 2, caps: Cap.Pin | Cap.FileRd })
     expect(mds.names.slice(-2)).to.deep.equal(['MClientCaps', 'MClientCapRelease'])
+  })
+
+  describe('after the flush that has given a revoked Fw back', () => {
+    const SHARED = READ_ONLY | Cap.LinkShared
+
+    async function flushAtRevoke(changes: Partial<InodeStat> = {}): Promise<{ scene: Scene; handle: FileHandle }> {
+      const scene = await start()
+      const inode = file({ cap: capOf({ caps: SHARED | Cap.FileWr }), ...changes })
+      scene.mds.override = () => ({ inode })
+      scene.mds.autoReply.flushes = false
+      const handle = await scene.fs.open('/file', 'r+')
+      await handle.write('x', 0)
+      scene.mds.caps(CapOp.Revoke, { caps: SHARED, layout: inode.layout, nlink: inode.nlink })
+      await scene.settle()
+      expect(scene.mds.flushes.map(({ size, caps }) => [size, caps])).to.deep.equal([[1n, SHARED]])
+      return { scene, handle }
+    }
+
+    it('a second revoke is acknowledged without a size, which could undo a truncation', async () => {
+      const { scene } = await flushAtRevoke()
+      scene.mds.caps(CapOp.Revoke, { caps: Cap.Pin, seq: 4 })
+      await scene.settle()
+      expect(scene.mds.updates.at(-1)).to.include({ seq: 4, caps: Cap.Pin, dirty: 0 })
+    })
+
+    it('close() of a striped file sends no size until Fw is granted again, and none after a truncation', async () => {
+      const layout = { ...file().layout, stripeCount: 2 }
+      const { scene, handle } = await flushAtRevoke({ layout })
+      const { mds } = scene
+      const closing = track(handle.close())
+      await scene.settle()
+      mds.ackFlush()
+      mds.caps(CapOp.Grant, { seq: 3, layout, size: 0n, truncateSeq: 2, truncateSize: 0n })
+      await scene.settle()
+      expect([closing.state, mds.flushes.length]).to.deep.equal(['resolved', 1])
+    })
+
+    it('a snap message causes no flushsnap, which a later snapshot would apply to the truncated file', async () => {
+      const { scene } = await flushAtRevoke()
+      scene.mds.snap()
+      await scene.settle()
+      expect(scene.mds.snapFlushes).to.deep.equal([])
+    })
+
+    for (const [kind, changes] of [
+      ['has hard links', { nlink: 2 }],
+      ['has a snap realm of its own', { cap: capOf({ caps: SHARED | Cap.FileWr, realm: FILE_INO }) }],
+      ['may have got a hard link while its cap lacked Ls', { cap: capOf() }]
+    ] as const) {
+      it(`a file that ${kind} has sent its flushsnap before that flush, and sends no other`, async () => {
+        const { scene } = await flushAtRevoke(changes)
+        const sizes = (): bigint[] => scene.mds.snapFlushes.map(({ size }) => size)
+        expect(sizes()).to.deep.equal([1n])
+        scene.mds.snap()
+        await scene.settle()
+        expect(sizes()).to.deep.equal([1n])
+      })
+    }
+
+    it('a failover reclaims Fw and repeats the flush, so that the size is not lost', async () => {
+      const { scene, handle } = await flushAtRevoke()
+      const sync = track(handle.sync())
+      await scene.failOver()
+      expect(scene.mds.reclaimed.get(FILE_INO)!.issued & Cap.FileWr).to.equal(Cap.FileWr)
+      expect([sync.state, scene.mds.flushes.map(({ size }) => size)]).to.deep.equal(['resolved', [1n]])
+    })
+
+    it('a cap that is imported without Fw asks for Fw and repeats the flush, also if the file is closed', async () => {
+      const { scene, handle } = await flushAtRevoke()
+      const { mds } = scene
+      track(handle.close())
+      await scene.settle()
+      mds.caps(CapOp.Import, { capId: 8n, migrateSeq: 1, caps: SHARED, wanted: 0 })
+      await scene.settle()
+      expect([mds.flushes.length, mds.updates.at(-1)!.wanted & Cap.FileWr]).to.deep.equal([1, Cap.FileWr])
+      mds.caps(CapOp.Grant, { capId: 8n, migrateSeq: 1, seq: 3 })
+      await scene.settle()
+      expect(mds.flushes[1]).to.include({ capId: 8n, size: 1n })
+    })
   })
 
   it('a write that has timed out keeps the cap until the OSD replies, also after close()', async () => {
@@ -579,7 +660,7 @@ describe('caps', () => {
     expect(other.releases.map(({ capId, issueSeq }) => [capId, issueSeq])).to.deep.equal([[8n, 5]])
   })
 
-  it('a revoke of Fw repeats a flush that is not acknowledged, and Fw is given back when the repetition is', async () => {
+  it('a revoke of Fw repeats a flush that is not acknowledged, and the repetition gives Fw back', async () => {
     const { scene, handle } = await open()
     const { mds } = scene
     mds.autoReply.flushes = false
@@ -588,7 +669,10 @@ describe('caps', () => {
     await scene.settle()
     mds.caps(CapOp.Revoke, { caps: READ_ONLY })
     await scene.settle()
-    expect(mds.flushes.map(({ size, caps }) => [size, caps])).to.deep.equal(Array(2).fill([6n, READ_WRITE]))
+    expect(mds.flushes.map(({ size, caps }) => [size, caps])).to.deep.equal([
+      [6n, READ_WRITE],
+      [6n, READ_ONLY]
+    ])
     mds.ackFlush()
     await scene.settle()
     expect([sync.state, mds.updates.at(-1)!.caps]).to.deep.equal(['resolved', READ_ONLY])
