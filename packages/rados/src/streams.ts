@@ -173,17 +173,23 @@ export function createWriteStream(target: IoContext, oid: string, options: Write
     if (offset === 0) return io.change('writeFull', oid, steps.writeFull(data), op)
     // An erasure-coded pool without overwrites refuses any truncation. It needs none, since it accepts a write only at the end.
     if (io.alignment > 1) return io.change('write', oid, steps.write(data, offset), op)
-    const write = data.length === 0 ? [] : [steps.write(data, offset)]
-    return io.run('writeOp', oid, [steps.truncate(offset), ...write], wholeOutcome, op)
+    const writes = data.length === 0 ? [] : [steps.write(data, offset)]
+    return io.run('writeOp', oid, [steps.truncate(offset), ...writes], wholeOutcome, op)
   }
   const fail = (error: unknown): void => void stream.destroy(annotate(error) as Error)
-  // The objecter keeps writes to one object in order.
+  let replaced: Promise<unknown>
+  // The objecter keeps writes to one object in order, but an OSD that refuses the first chunk could still store a later one.
+  const write = (data: Uint8Array, at: number): Promise<unknown> => {
+    if (at > 0) return replaced.then(() => io.change('write', oid, steps.write(data, offset + at), op))
+    replaced = replace(data)
+    return replaced
+  }
   const writer = new ChunkWriter({
     position: 0,
     chunkBytes,
     concurrency: MAX_INFLIGHT_REQUESTS,
     fullChunks: true,
-    write: (data, at) => (at === 0 ? replace(data) : io.change('write', oid, steps.write(data, offset + at), op)),
+    write,
     onError: fail
   })
   const stream: Writable = new Writable({

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import { pipeline } from 'node:stream/promises'
+import { finished, pipeline } from 'node:stream/promises'
+import { Errno } from '@cephwire/codec'
 import { systemClock } from '@cephwire/internal'
 import { Striper } from '@cephwire/rados'
 import { transfer } from '@cephwire/testing/api-rules'
@@ -110,6 +111,29 @@ describe('write streams', () => {
       expect(await s.time.run(s.pool.read('new'))).to.deep.equal(CONTENT)
     })
   }
+
+  it('a write stream whose first chunk is refused stores no later chunk', async () => {
+    await s.time.run(s.pool.writeFull('a', 'old'))
+    const stream = s.pool.createWriteStream('a', { chunkBytes: CHUNK_BYTES })
+    const failure = rejection(finished(stream))
+    s.primary.faults = { errno: Errno.EIO }
+    stream.write(CONTENT.subarray(0, CHUNK_BYTES))
+    await s.time.advance(15)
+    // The OSD has refused the chunk, and its reply is still in flight.
+    s.primary.faults = {}
+    stream.end(CONTENT.subarray(CHUNK_BYTES))
+    expect(await s.time.run(failure)).to.include({ code: 'EIO' })
+    await s.time.advance(1000)
+    expect(await s.time.run(s.pool.read('a', 'utf8'))).to.equal('old')
+  })
+
+  it('a write stream keeps four chunks in flight after the first', async () => {
+    const started = systemClock.now()
+    const content = CONTENT.subarray(0, 9 * CHUNK_BYTES)
+    await s.time.run(pipeline([content], s.pool.createWriteStream('a', { chunkBytes: CHUNK_BYTES })))
+    const roundTrips = (systemClock.now() - started) / 20
+    expect(roundTrips).to.be.below(4)
+  })
 
   it('a write stream that fails before its first chunk leaves the old content of its object', async () => {
     await s.time.run(s.pool.writeFull('a', 'old'))
