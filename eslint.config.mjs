@@ -158,6 +158,12 @@ const noCodeFromDisk = {
   message: 'A library loads all its code when it is imported: use a static import'
 }
 
+/** A V8 startup snapshot keeps the random bytes that these functions cache, so all its processes would draw the same values. */
+const noCachedRandom = {
+  selector: "Identifier[name='randomInt'], CallExpression[callee.name='randomUUID'][arguments.length=0]",
+  message: 'It can repeat in another process: use randomBytes(), or pass disableEntropyCache'
+}
+
 /** Code that hides a step. A callback that only assigns, and a lazy `return (x ??= y)`, hide nothing. */
 const noHiddenSteps = [
   {
@@ -264,7 +270,14 @@ export default defineConfig(
     files: ['packages/*/src/**/*.ts'],
     ignores: ['packages/cli/**'],
     rules: {
-      'no-restricted-syntax': [...noRandom, ...noHiddenSteps, noForeignInstance, noCodeFromDisk, noGlobalTimers]
+      'no-restricted-syntax': [
+        ...noRandom,
+        ...noHiddenSteps,
+        noForeignInstance,
+        noCodeFromDisk,
+        noGlobalTimers,
+        noCachedRandom
+      ]
     }
   },
   {

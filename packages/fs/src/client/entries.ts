@@ -1,7 +1,7 @@
 /*
   Changes of directory entries. Where the MDS and Linux differ in their errors, these functions give those of Linux.
 */
-import { randomInt } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { encode } from '@cephwire/codec'
 import { encodeByteString } from '@cephwire/codec/internal'
 import { MdsOp, mkdirArgs, snapPayloadCodec } from '@cephwire/messages/internal/mds'
@@ -116,7 +116,7 @@ export async function mkdirRecursive(
 /** Creates a directory whose path is `prefix` and six random characters. Returns that path. */
 export async function mkdtemp(client: Client, call: Call, prefix: string): Promise<string> {
   for (let attempt = 1; ; attempt++) {
-    const path = prefix + Array.from({ length: 6 }, () => TEMP_LETTERS[randomInt(TEMP_LETTERS.length)]).join('')
+    const path = prefix + Array.from(randomBytes(6), byte => TEMP_LETTERS[byte % TEMP_LETTERS.length]).join('')
     try {
       await mkdir(client, call, path, 0o700)
       return path

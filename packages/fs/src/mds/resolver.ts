@@ -4,7 +4,7 @@
   The MDS walks a path of any length in one round trip, but follows no link and knows no `..`. Only a path that has one of
   these is resolved name by name. All paths begin at the inode of the client's root, as on a mount.
 */
-import { randomInt } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { encode } from '@cephwire/codec'
 import { encodeByteString } from '@cephwire/codec/internal'
 import { Cap, getattrArgs, INO_ROOT, MdsOp, readdirArgs, STAT_RSTAT } from '@cephwire/messages/internal/mds'
@@ -283,7 +283,10 @@ export class Resolver {
     // An MDS batches waiting requests with the same mask, and may then leave out the xattrs. The second request avoids
     // the batching with random high bits in its mask, which have no other effect.
     const lacksXattrs = (mask & Cap.XattrShared) !== 0 && reply.inode!.xattrs === undefined
-    const { inode, realms } = lacksXattrs ? await request(mask | (randomInt(1, 2 ** 15) << 16)) : reply
+    const { inode, realms } = lacksXattrs ? await request(mask | randomHighBits()) : reply
     return { inode: inode!, realms }
   }
 }
+
+/** Returns random bits 16 to 30 of a mask, of which at least one is set. */
+const randomHighBits = (): number => (1 + (randomBytes(2).readUInt16LE() % 0x7fff)) << 16

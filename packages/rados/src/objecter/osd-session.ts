@@ -6,7 +6,7 @@
 
   An op passes the OSD's backoffs, and then the queue in front of the connection.
 */
-import { randomInt } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { decodeFront, encodeMessage, MOSDBackoff, MOSDMap, MOSDOpReply, MWatchNotify } from '@cephwire/messages'
 import { compareHObjects } from '@cephwire/messages/internal/osd-ops'
 import { PendingMap } from '@cephwire/internal'
@@ -328,5 +328,5 @@ export class OsdSession<Op extends SessionOp> {
 function dialInterval(dials: number): number {
   if (dials === 0) return 0
   const interval = Math.min(MIN_DIAL_INTERVAL_MS * 2 ** (dials - 1), MAX_DIAL_INTERVAL_MS)
-  return interval - randomInt(Math.ceil(DIAL_JITTER * interval))
+  return interval - (randomBytes(4).readUInt32LE() % Math.ceil(DIAL_JITTER * interval))
 }

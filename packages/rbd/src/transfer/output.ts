@@ -1,7 +1,7 @@
 /*
   Destinations of an export: a stream, a callback or a file
 */
-import { randomUUID } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { lstatSync } from 'node:fs'
 import { link, open, rename, rm } from 'node:fs/promises'
 import { Readable } from 'node:stream'
@@ -109,7 +109,7 @@ export async function writeTo(
 /** Writes an export to a temporary `.part` file, then moves it into place once it is complete and synced. */
 async function writeFile(path: string, exported: Exported): Promise<void> {
   checkNoFile(path)
-  const part = `${path}.${randomUUID().slice(0, 8)}.part`
+  const part = `${path}.${randomBytes(4).toString('hex')}.part`
   const file = await open(part, 'wx')
   try {
     await writeSparse(file, exported).finally(() => file.close())
