@@ -8,6 +8,7 @@ import { createTestMonitor } from '@cephwire/test-monitor'
 import { rejection } from '@cephwire/testing/async'
 import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
+import { viewKinds } from '../src/pool-options.js'
 import { collect } from './support/collect.js'
 import type { Pool, Rados } from '@cephwire/rados'
 import type { TestCluster } from '@cephwire/test-monitor'
@@ -291,6 +292,25 @@ describe('Pool with test OSDs', () => {
     expect(await pool.listSnapshots()).to.deep.equal([])
     const missing = await pool.removeSnapshot('monday').catch((error: unknown) => error)
     expect(missing).to.include({ code: 'ENOENT' })
+  })
+
+  it('with() keeps each setting whose option is undefined', async () => {
+    let checks = 0
+    const beforeSend = (): undefined => void checks++
+    const tenant = pool.with({ namespace: 'shop', locator: 'key', beforeSend })
+    const unset = Object.fromEntries(Object.keys(viewKinds).map(name => [name, undefined]))
+    await pool.writeFull('settings', 'default')
+    await tenant.with(unset).writeFull('settings', 'shop')
+    expect(checks).to.equal(1)
+    expect([await pool.read('settings', 'utf8'), await tenant.read('settings', 'utf8')]).to.eql(['default', 'shop'])
+    const snapshot = pool.with({ snapshot: 1n }).with(unset)
+    expect(await rejection(snapshot.writeFull('settings', ''))).to.include({ code: 'EROFS' })
+  })
+
+  it("with() selects the default namespace and locator with '', and the current objects with null", async () => {
+    const other = pool.with({ namespace: 'shop', locator: 'key', snapshot: 1n })
+    await other.with({ namespace: '', locator: '', snapshot: null }).writeFull('reset', 'default')
+    expect(await pool.read('reset', 'utf8')).to.equal('default')
   })
 
   it('exec() runs a modifying class method exactly once when replies are dropped', async () => {

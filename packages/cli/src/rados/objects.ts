@@ -91,6 +91,6 @@ export async function copy({ rados, pool, args: [oid = '', to], flags, io, op }:
   }
   const target = targetPool === undefined ? pool : await openPool(rados, targetPool, 'target pool', io)
   const name = to ?? oid
-  const copied = target.with({ namespace, locator, snapshot: undefined }).copy({ oid, pool }, name, op)
+  const copied = target.with({ namespace, locator, snapshot: null }).copy({ oid, pool }, name, op)
   await withErrorPrefix(`error copying ${pool.name}/${oid} => ${target.name}/${name}`, copied)
 }

@@ -129,6 +129,15 @@ describe('cephwire rados', () => {
     await printed('rmsnap one')
   })
 
+  it('`rados cp` with --snap copies the old content to a current object', async () => {
+    await rados('put original -', { stdin: Buffer.from('old') })
+    await printed('mksnap copied')
+    await rados('put original -', { stdin: Buffer.from('new') })
+    expect((await rados('--snap copied cp original restored')).code).to.equal(0)
+    expect(await printed('get restored -')).to.equal('old')
+    await printed('rmsnap copied')
+  })
+
   it('`rados get --offset` reads from the given offset to the end of the object', async () => {
     await rados('put abc -', { stdin: Buffer.from('AAAABBBBCCCC') })
     expect(await printed('get abc - --offset 8')).to.equal('CCCC')

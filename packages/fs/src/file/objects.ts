@@ -48,7 +48,7 @@ export async function readObjects(
   into?: Uint8Array
 ): Promise<DataExtent[]> {
   const pool = await client.getPool(call, ref.data.layout.poolId)
-  const snapshot = file.snapid === NO_SNAP ? undefined : file.snapid
+  const snapshot = file.snapid === NO_SNAP ? null : file.snapid
   const beforeSend = (): Promise<void> | undefined => checkSession(ref)
   const reads = [...toObjects(ref.data.layout, range)].map(async ({ object, offset, length, logicalOffset }) => {
     const part = into?.subarray(logicalOffset - range.offset, logicalOffset - range.offset + length)
@@ -77,7 +77,7 @@ export async function mapObjects(
   range: Extent
 ): Promise<Extent[]> {
   const pool = await client.getPool(call, ref.data.layout.poolId)
-  const snapshot = file.snapid === NO_SNAP ? undefined : file.snapid
+  const snapshot = file.snapid === NO_SNAP ? null : file.snapid
   const view = pool.with({ snapshot, namespace: ref.data.poolNs, beforeSend: () => checkSession(ref) })
   const maps = [...toObjects(ref.data.layout, range)].map(async ({ object, offset, length, logicalOffset }) => {
     const name = objectName(file, object)
