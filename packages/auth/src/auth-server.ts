@@ -230,8 +230,8 @@ export class AuthSession implements ServerAuthenticator {
   }
 
   /**
-   * Handles an MAuth and returns the MAuthReply. MAuth carries the whole authentication on msgr1, and ticket renewal on
-   * both protocols.
+   * Handles the auth fields of an MAuth and returns those of the MAuthReply. `payload` is `authPayload` in the MAuth, and
+   * `resultBl` in the MAuthReply. MAuth carries the whole authentication on msgr1, and ticket renewal on both protocols.
    */
   message({ protocol, payload, features }: AuthMessage): AuthMessageReply {
     if (this.#handler !== undefined) return this.#reply(protocol, this.#handler.handle(payload, undefined))
