@@ -6,13 +6,23 @@
 export const isRoot = (level: object | null): boolean =>
   level === Object.prototype || level === null || Object.hasOwn(level, 'isPrototypeOf')
 
-/** Returns whether an object has a value that a spread misses: one that is inherited, a getter of its class, or not enumerable. */
+/**
+ * Returns whether an object has a field that a spread misses: one that is inherited, a getter of its class, or a string or a number
+ * that is not enumerable. Other hidden values are helpers and flags, such as `util` of node-config and `__esModule`.
+ */
 export function hasHiddenFields(object: object): boolean {
   for (let level: object | null = object; !isRoot(level); level = Object.getPrototypeOf(level) as object | null) {
     for (const name of Object.getOwnPropertyNames(level)) {
       if (Object.prototype.propertyIsEnumerable.call(object, name)) continue
-      if (typeof Object.getOwnPropertyDescriptor(level, name)?.value !== 'function') return true
+      const property = Object.getOwnPropertyDescriptor(level, name)
+      if (property !== undefined && isField(property)) return true
     }
   }
   return false
+}
+
+function isField(property: PropertyDescriptor): boolean {
+  const type = typeof property.value
+  if (property.get !== undefined) return true
+  return property.enumerable === true ? type !== 'function' : ['string', 'number', 'bigint'].includes(type)
 }

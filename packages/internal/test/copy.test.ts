@@ -47,6 +47,14 @@ describe('copies of arguments', () => {
     expect(copyData({ env }).env).to.equal(env)
   })
 
+  it('copyData() copies a proxy with hidden flags that throws for a missing key, as the result of envalid does', () => {
+    const target = Object.defineProperty({ CEPH_ARGS: '--id reader' }, 'isDev', { value: false })
+    const env = new Proxy<Record<string | symbol, string>>(target, {
+      get: (target, name) => target[name] ?? expect.fail(`${String(name)} was read`)
+    })
+    expect(copyData(env)['CEPH_CONF']).to.equal(undefined)
+  })
+
   it('withDefaults() treats an undefined member as omitted', () => {
     expect(withDefaults({ a: 1, b: 2, c: 3 }, { a: 0, b: undefined })).to.deep.equal({ a: 0, b: 2, c: 3 })
   })

@@ -211,4 +211,28 @@ describe('options that a spread would miss', () => {
       expect({ ...read(config) }).to.deep.equal(values)
     }
   })
+
+  it('a record with a hidden number, or an inherited boolean or array, is refused', () => {
+    const hidden = [
+      shapes['not enumerable']!({ a: 1 }),
+      shapes['inherited']!({ a: false }),
+      shapes['inherited']!({ a: [] })
+    ]
+    for (const config of hidden) {
+      expect(() => readOptions({ config }, { config: 'record' }, 'connect')).to.throw(TypeError, 'a plain object')
+    }
+  })
+
+  for (const [origin, helpers] of Object.entries({
+    'node-config': { util: {}, get: () => undefined },
+    envalid: { isDev: false },
+    'Vue 2': { __ob__: {} },
+    'a transpiled module': { __esModule: true }
+  })) {
+    it(`a record with the hidden helpers of ${origin} is copied without them`, () => {
+      const config = Object.assign(shapes['not enumerable']!(helpers), { ms_mode: 'secure' })
+      const copy = readOptions({ config }, { config: 'record' }, 'connect').config
+      expect(Object.getOwnPropertyNames(copy)).to.deep.equal(['ms_mode'])
+    })
+  }
 })
