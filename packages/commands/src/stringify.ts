@@ -50,7 +50,10 @@ function stringifyFields(command: CommandFields): string {
   // JSON.stringify() is several times slower with a replacer.
   if (isPlain(command)) return JSON.stringify(command)
   const write = (mark: (text: string) => unknown): string =>
-    JSON.stringify(command, (_key, value: unknown) => {
+    JSON.stringify(command, function (this: Readonly<Record<string, unknown>>, key, value: unknown) {
+      // `value` is the result of toJSON(), which many applications add to BigInt.prototype.
+      const given = this[key]
+      if (typeof given === 'bigint') return mark(String(given))
       if (typeof value === 'bigint') return mark(String(value))
       return value instanceof CephFloat ? mark(value.text) : value
     })

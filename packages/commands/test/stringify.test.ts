@@ -17,6 +17,18 @@ describe('stringifyCommand()', () => {
     )
   })
 
+  it('a bigint is written as a number although the application has defined BigInt.prototype.toJSON', () => {
+    const toJSON = function (this: bigint): string {
+      return this.toString()
+    }
+    Object.defineProperty(BigInt.prototype, 'toJSON', { value: toJSON, configurable: true })
+    try {
+      expect(stringifyCommand({ prefix: 'set', size: 1n, ids: [2n] })).to.equal('{"prefix":"set","size":1,"ids":[2]}')
+    } finally {
+      Reflect.deleteProperty(BigInt.prototype, 'toJSON')
+    }
+  })
+
   it('a command with half an emoji is refused, and one with a whole emoji or a literal backslash is not', () => {
     for (const command of [
       { prefix: 'set', val: '\ud83d' },
