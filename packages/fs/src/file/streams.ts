@@ -221,8 +221,7 @@ export class ReadStream extends Readable {
   bytesRead = 0
   /** Whether the file is not open yet. The event `ready` follows. */
   pending = true
-  /** File descriptor of a file that the stream has opened itself, from the event `open` until `destroy()`. */
-  fd: number | null = null
+  #fd: number | null = null
   readonly #source: StreamSource
   readonly #options: StreamOptions
   readonly #end: number
@@ -241,6 +240,16 @@ export class ReadStream extends Readable {
     this.#options = options
     this.#end = end
     destroyOnAbort(this, options.signal)
+  }
+
+  // With an own property `fd`, form-data would take the stream for a local file, and ask the local disk for its size.
+  /** File descriptor of a file that the stream has opened itself, from the event `open` until `destroy()`. */
+  get fd(): number | null {
+    return this.#fd
+  }
+
+  set fd(fd: number | null) {
+    this.#fd = fd
   }
 
   override _construct(callback: StreamCallback): void {

@@ -28,6 +28,13 @@ describe('streams', () => {
     return { scene, handle: await scene.fs.open('/file', 'r+') }
   }
 
+  it('a read stream has its fd, but not as an own property, which would make form-data take it for a local file', async () => {
+    const stream = (await start()).fs.createReadStream('/file')
+    const [fd] = (await once(stream, 'open')) as [number]
+    expect([stream.fd, Object.hasOwn(stream, 'fd')]).to.deep.equal([fd, false])
+    expect([await text(stream), stream.fd]).to.deep.equal(['data', null])
+  })
+
   it('a handle and its write streams share the position, and do not overwrite each other', async () => {
     const { scene, handle } = await open()
     const [first, second] = [handle.createWriteStream(), handle.createWriteStream()]
