@@ -100,6 +100,16 @@ describe('the pool settings beforeSend and background', () => {
     expect(await fixture.stored('a')).to.equal('x')
   })
 
+  it('an async method beforeSend() of a class is a TypeError', async () => {
+    class Lease {
+      async beforeSend(): Promise<void> {
+        await Promise.resolve()
+      }
+    }
+    const { pool } = await fixture.open()
+    await rejection(pool.with(new Lease()).stat('a', { timeout: 100 }), TypeError)
+  })
+
   it('an async beforeSend is a TypeError, and an op whose beforeSend always returns a promise times out', async () => {
     const { pool } = await fixture.open()
     const holds = (): Promise<void> => Promise.resolve()
