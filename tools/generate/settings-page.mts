@@ -46,6 +46,9 @@ Later sources win:
 4. for rbd, the [overrides of a pool or an image](../packages/rbd/REFERENCE.md#settings)
 5. an option of \`connect()\` or of a call, such as \`timeout\` or \`fs\`
 
+The order also decides between the options that name the monitors. Unlike in Ceph, \`-m\` and \`monHost\` therefore win over a
+\`mon_host_override\` in ceph.conf. Within one source, \`mon_host_override\` wins over \`mon_host\`.
+
 A change of the database applies to the next call or connection. fs reads its settings once, in \`connect()\`. In the tables,
 \`*\` stands for the options with that prefix that have no earlier row and are not listed by name.
 
