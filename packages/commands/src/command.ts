@@ -1,3 +1,4 @@
+import { hasHiddenFields } from '@cephwire/codec/internal'
 import type { KnownArguments } from './generated/arguments.js'
 import type { KnownResults } from './results/known-results.js'
 
@@ -86,10 +87,22 @@ export class CustomCommand {
 /** Command in any accepted form: a `ceph` command line, a JSON string, a command object, or the result of `custom()`. */
 export type CommandInput = string | CommandFields | CustomCommand
 
-/** Wraps a command that the types do not cover, such as one from another release, so that it is sent unvalidated. */
+/** Throws a TypeError if a command object has an argument that an enumeration misses, since the command would run without it. */
+export function refuseHiddenArguments(command: unknown): void {
+  if (typeof command !== 'object' || command === null || Array.isArray(command) || !hasHiddenFields(command)) return
+  const message =
+    'A command must be a plain object, without getters of a class, or inherited or non-enumerable arguments'
+  throw Object.assign(new TypeError(message), { code: 'ERR_INVALID_ARG_TYPE' })
+}
+
+/**
+ * Wraps a command that the types do not cover, such as one from another release, so that it is sent unvalidated.
+ * @throws TypeError if an argument is a getter of a class, inherited, or not enumerable
+ */
 export function custom(fields: CommandFields): CustomCommand {
   // Anything but an object is kept for the validation to refuse. An argument is a scalar or an array of scalars.
   if (Object.prototype.toString.call(fields) !== '[object Object]') return new CustomCommand(fields)
+  refuseHiddenArguments(fields)
   const copies = Object.entries(fields).map(([name, value]) => [name, Array.isArray(value) ? value.slice() : value])
   return new CustomCommand(Object.fromEntries(copies) as CommandFields)
 }

@@ -1,3 +1,3 @@
 // For the other packages of Cephwire. Not part of the public API.
 export { commandPrefix, isReadOnly, matchBuiltinSignature, prepareMgrCommand } from './builtin-signatures.js'
-export { CustomCommand, formats } from './command.js'
+export { CustomCommand, formats, refuseHiddenArguments } from './command.js'
