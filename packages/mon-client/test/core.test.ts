@@ -1,6 +1,7 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { Duplex } from 'node:stream'
 import { encode, parseEntityAddr } from '@cephwire/codec'
+import { custom } from '@cephwire/commands'
 import { createMonMap, monMapCodec } from '@cephwire/maps'
 import {
   decodeFront,
@@ -355,8 +356,8 @@ describe('MonClient with fake monitors', () => {
     it('the timeout error of statfs() suggests missing caps, or a missing pool if a pool was specified', async () => {
       await open()
       for (const [options, likely] of [
-        [{}, /mon 'allow service pg r'$/],
-        [{ pool: 9n }, /mon 'allow service pg r', or there is no pool 9$/]
+        [{}, /mon 'allow service pg r', or another monitor/],
+        [{ pool: 9n }, /mon 'allow service pg r', or there is no pool 9, or another monitor/]
       ] as const) {
         const waiting = rejection(fake.client.statfs({ ...options, timeout: 100 }), MonTimeoutError)
         await fake.clock.advance(50)
@@ -366,6 +367,65 @@ describe('MonClient with fake monitors', () => {
         expect((await waiting).hint).to.match(likely)
       }
     })
+
+    async function timeoutOf(call: (options: { timeout: number }) => Promise<unknown>): Promise<MonTimeoutError> {
+      const waiting = rejection(call({ timeout: 3000 }), MonTimeoutError)
+      await fake.clock.advance(3000)
+      return waiting
+    }
+
+    it('after a reply to statfs(), a timeout names the monitors instead of its cap, and still names other caps', async () => {
+      await open()
+      fake.answerPings()
+      const answered = fake.client.statfs()
+      await fake.receive(reply())
+      await answered
+      const { reason, hint } = await timeoutOf(options => fake.client.statfs(options))
+      expect(reason).to.equal('slow')
+      expect(hint).to.include('another monitor has just failed')
+      expect(await timeoutOf(options => fake.client.getVersion('monmap', options))).to.include({ reason: 'caps' })
+    })
+
+    it('after an update of a subscription, the timeout of another call does not blame the cap of that subscription', async () => {
+      await open()
+      fake.answerPings()
+      const waiting = fake.client.waitForMap('servicemap', 1)
+      await fake.receive(serviceMapOf(1))
+      await waiting
+      expect(await timeoutOf(options => fake.client.getVersion('monmap', options))).to.include({ reason: 'slow' })
+    })
+  })
+
+  it('a command with a getter among its arguments is a TypeError, and is not sent', async () => {
+    class CreateKey {
+      readonly prefix = 'auth get-or-create'
+      readonly entity = 'client.app'
+      get caps(): string[] {
+        return ['mon', 'allow r']
+      }
+    }
+    const { client } = await open()
+    const cmd = new CreateKey() as never
+    for (const call of [() => client.command(cmd), () => client.mgrCommand(cmd), () => client.tell('mon.a', cmd)]) {
+      expect((await rejection(call(), TypeError)).message).to.include('getters')
+    }
+    expect(() => custom(cmd)).to.throw(TypeError, 'getters')
+    expect(fake.sent(MMonCommand.type)).to.deep.equal([])
+  })
+
+  it('a command of a class with fields and methods is sent', async () => {
+    class Status {
+      readonly prefix = 'status'
+      describe(): string {
+        return this.prefix
+      }
+    }
+    const { client } = await open()
+    const reply = client.command(new Status() as never)
+    await settle()
+    await fake.receive(ack(1n))
+    await reply
+    expect(fake.sent(MMonCommand.type)).to.have.lengthOf(1)
   })
 
   it('close() ends every watch iterator without an error', async () => {

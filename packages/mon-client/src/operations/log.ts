@@ -151,6 +151,7 @@ export function logRequest(
       return { tid, ...encodeMessage(MLog, { version: 0n, fsid, entries }) }
     },
     replyType: MLogAck.type,
+    timeoutHints: { caps: [LEAST_CAPS['log()'][0]] },
     decode: reply => void decodeFront(MLogAck, reply)
   }
 }

@@ -32,6 +32,9 @@ export interface PingResult {
   readonly status: PingedMonitor | undefined
 }
 
+/** Cause that no ping can rule out: until an election starts, the monitors still report their old quorum. */
+const MONITOR_FAILED = 'another monitor has just failed (see ceph quorum_status)'
+
 const IN_QUORUM: readonly string[] = ['leader', 'peon']
 
 /** Returns whether a monitor's state is `leader` or `peon`. */
@@ -59,6 +62,8 @@ export interface TimeoutExplainer {
   ping(): void
   /** Handles the expiry of a call's timeout. Returns the most likely cause, or undefined if there is no evidence. */
   timedOut(facts: CallFacts): TimeoutCause | undefined
+  /** Records the caps of a request that has been answered. */
+  proveCaps?(caps: readonly string[]): void
 }
 
 /** The state of the client's session at the time of a timeout. */
@@ -148,12 +153,12 @@ function explainRequest(
     const otherwise = hints.otherwise === undefined ? '' : `, or ${hints.otherwise}`
     return {
       reason: 'caps',
-      hint: `monitors do not reply to a client without the caps ${formatCaps(hints.caps)}${otherwise}`
+      hint: `monitors do not reply to a client without the caps ${formatCaps(hints.caps)}${otherwise}, or ${MONITOR_FAILED}`
     }
   }
-  if (hints.otherwise !== undefined) return { reason: 'slow', hint: hints.otherwise }
+  const { otherwise = 'the request needs more time' } = hints
   return {
     reason: 'slow',
-    hint: `mon.${monitor} is in the quorum and replies to a ping: the request may need more time`
+    hint: `mon.${monitor} is in the quorum and replies to a ping: either ${otherwise}, or ${MONITOR_FAILED}`
   }
 }

@@ -40,6 +40,8 @@ export class TimeoutPing implements TimeoutExplainer {
   #seenAt = -Infinity
   #pinging: AbortController | undefined
   #hasEnded = false
+  /** Caps that a reply has proved. They outlive the session, whose loss is no sign that the key has changed. */
+  readonly #provenCaps = new Set<string>()
   /** Resolves when the latest pings of all monitors have released their connections and timers. */
   settled: Promise<unknown> | undefined
 
@@ -51,7 +53,14 @@ export class TimeoutPing implements TimeoutExplainer {
   /** Returns the cause of a timeout. */
   timedOut(facts: CallFacts): TimeoutCause | undefined {
     const { monitor, attempts } = this.#session
-    return explainTimeout(facts, { monitor, attempts, pingResult: this.pingResult })
+    const caps = facts.hints?.caps?.filter(cap => !this.#provenCaps.has(cap)) ?? []
+    const hints = { ...facts.hints, caps }
+    return explainTimeout({ ...facts, hints }, { monitor, attempts, pingResult: this.pingResult })
+  }
+
+  /** Records caps without which a monitor would not have sent a reply. No later timeout blames them. */
+  proveCaps(caps: readonly string[]): void {
+    for (const cap of caps) this.#provenCaps.add(cap)
   }
 
   /** Result of the recent pings; undefined if they are inconclusive. A reply stays valid while a later ping is in flight. */

@@ -32,6 +32,8 @@ export interface SubscriptionsInit {
   readonly dedicatedSessions: DedicatedSessions
   /** Called when a watcher is added to `awaitingReply`. */
   readonly onAwaitingReply?: () => void
+  /** Called when the monitor has sent an update for a subscription. */
+  readonly onUpdate?: (name: string) => void
 }
 
 /**
@@ -249,6 +251,7 @@ export class Subscriptions {
       const update = feed.type === message.type ? feed.read(message, name) : undefined
       if (update === undefined) continue
       watched ||= watchers.size > 0
+      this.#init.onUpdate?.(name)
       this.offer(name, { message, ...update })
     }
     return watched

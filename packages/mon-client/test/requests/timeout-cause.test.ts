@@ -54,10 +54,11 @@ describe('explainTimeout()', () => {
 
     it('explainTimeout() reports "caps" with the required caps and any alternative cause', () => {
       const hint = "monitors do not reply to a client without the caps mon 'allow service mon r'"
-      expect(explain({ caps: ['mon r'] }, pingResult())).to.deep.equal({ reason: 'caps', hint })
+      const failure = 'or another monitor has just failed (see ceph quorum_status)'
+      expect(explain({ caps: ['mon r'] }, pingResult())).to.deep.equal({ reason: 'caps', hint: `${hint}, ${failure}` })
       expect(explain({ caps: ['mon r'], otherwise: 'there is no pool 9' }, pingResult())).to.deep.equal({
         reason: 'caps',
-        hint: `${hint}, or there is no pool 9`
+        hint: `${hint}, or there is no pool 9, ${failure}`
       })
     })
 
@@ -65,7 +66,7 @@ describe('explainTimeout()', () => {
       for (const state of ['leader', 'peon']) {
         expect(explain({}, pingResult({ status: { name: 'a', state } }))).to.deep.equal({
           reason: 'slow',
-          hint: 'mon.a is in the quorum and replies to a ping: the request may need more time'
+          hint: 'mon.a is in the quorum and replies to a ping: either the request needs more time, or another monitor has just failed (see ceph quorum_status)'
         })
       }
     })
