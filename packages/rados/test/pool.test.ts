@@ -296,7 +296,9 @@ describe('Pool with test OSDs', () => {
 
   it('with() keeps each setting whose option is undefined', async () => {
     let checks = 0
-    const beforeSend = (): undefined => void checks++
+    const beforeSend = (): undefined => {
+      checks++
+    }
     const tenant = pool.with({ namespace: 'shop', locator: 'key', beforeSend })
     const unset = Object.fromEntries(Object.keys(viewKinds).map(name => [name, undefined]))
     await pool.writeFull('settings', 'default')

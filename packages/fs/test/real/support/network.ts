@@ -41,8 +41,10 @@ export class Network {
     let type: DaemonType | undefined
     let received = 0
     // Timers of equal duration fire in the order in which they were set.
-    const delayed = (deliver: () => unknown): void =>
-      void (type === 'mds' && this.#mdsDelay > 0 ? setTimeout(this.#mdsDelay).then(deliver) : deliver())
+    const delayed = (deliver: () => unknown): void => {
+      if (type === 'mds' && this.#mdsDelay > 0) void setTimeout(this.#mdsDelay).then(deliver)
+      else deliver()
+    }
     const stream = new Duplex({
       read: () => undefined,
       write: (chunk: Buffer, _, done) => {
