@@ -170,14 +170,13 @@ export class CapReporter {
       flags: sharesJournal ? 0 : CapsFlag.Sync
     }
     // No flushsnap may follow a flush that gives Fw back, and the message about a new snapshot may already be in flight.
-    const isLastChance = (cap.held & Cap.FileWr) === 0 && file.mayHaveHardLinks
-    if (!file.isSnapContextCurrent || isLastChance) this.flushSnap(cap)
+    if (!file.isSnapContextCurrent || (cap.held & Cap.FileWr) === 0) this.flushSnap(cap)
     cap.session.send({ tid, ...encodeMessage(clientCaps, this.#lastFlush) })
   }
 
   /**
    * Sends the latest flush again as a flushsnap. The MDS usually applies a plain flush to new snapshots too, but not if the
-   * file has hard links. It would then keep waiting for this client to report the size that the file has in the snapshot.
+   * file has ever had hard links. It would then keep waiting for this client to report the size that the file has in the snapshot.
    */
   flushSnap({ session }: HeldCap): void {
     if (this.#file.refs.writes > 0 || this.#file.dirty.end === 0) return

@@ -25,8 +25,6 @@ export class FileState {
   changeAttr: bigint
   /** Whether another client may have changed the mode, the owner or the path: the MDS has revoked As or Ls. */
   mayHaveNewPermissions = false
-  /** Whether the file has had hard links, or may have got one unnoticed: the cap has lacked Ls. */
-  mayHaveHardLinks = false
   hasCapabilityXattr = false
   /** Whether the file may have got setuid, setgid or capabilities that this client has not seen. */
   mayHaveNewPrivileges = false

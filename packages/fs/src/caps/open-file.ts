@@ -288,8 +288,7 @@ export class OpenFile {
     this.state.takeSize(inode)
     if (cap !== undefined) {
       Object.assign(cap, { realm, issueSeq: seq, migrateSeq: mseq })
-      const { maxSize, layout, poolNs, nlink } = inode
-      this.#takeGrant(cap, { seq, caps, wanted, maxSize, layout, poolNs, nlink })
+      this.#takeGrant(cap, { seq, caps, wanted, maxSize: inode.maxSize, layout: inode.layout, poolNs: inode.poolNs })
     }
     this.state.takePrivileges(inode, cap?.issued ?? 0)
     if (this.#cap?.session === session) this.state.takeRealms(realms)
@@ -343,13 +342,10 @@ export class OpenFile {
 
   #takeGrant(
     cap: HeldCap,
-    grant: Pick<MClientCaps, 'seq' | 'caps' | 'wanted' | 'maxSize' | 'layout' | 'poolNs' | 'nlink'>
+    grant: Pick<MClientCaps, 'seq' | 'caps' | 'wanted' | 'maxSize' | 'layout' | 'poolNs'>
   ): void {
     if ((cap.issued & ~grant.caps & (Cap.AuthShared | Cap.LinkShared)) !== 0) this.state.mayHaveNewPermissions = true
     if (cap.issued !== 0) this.state.noteChangedBits(cap.issued ^ grant.caps)
-    // Outside of subvolumes, a file keeps the snap realm that it got with its first hard link.
-    this.state.mayHaveHardLinks ||=
-      grant.nlink > 1 || cap.realm === this.state.ino || (grant.caps & Cap.LinkShared) === 0
     this.state.hasCheckedFlushes ||= cap.session.checksFlushes
     cap.takeGrant(grant)
     this.state.takeLayout(grant)

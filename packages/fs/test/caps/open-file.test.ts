@@ -218,18 +218,16 @@ describe('caps', () => {
   })
 
   describe('after the flush that has given a revoked Fw back', () => {
-    const SHARED = READ_ONLY | Cap.LinkShared
-
     async function flushAtRevoke(changes: Partial<InodeStat> = {}): Promise<{ scene: Scene; handle: FileHandle }> {
       const scene = await start()
-      const inode = file({ cap: capOf({ caps: SHARED | Cap.FileWr }), ...changes })
+      const inode = file(changes)
       scene.mds.override = () => ({ inode })
       scene.mds.autoReply.flushes = false
       const handle = await scene.fs.open('/file', 'r+')
       await handle.write('x', 0)
-      scene.mds.caps(CapOp.Revoke, { caps: SHARED, layout: inode.layout, nlink: inode.nlink })
+      scene.mds.caps(CapOp.Revoke, { caps: READ_ONLY, layout: inode.layout })
       await scene.settle()
-      expect(scene.mds.flushes.map(({ size, caps }) => [size, caps])).to.deep.equal([[1n, SHARED]])
+      expect(scene.mds.flushes.map(({ size, caps }) => [size, caps])).to.deep.equal([[1n, READ_ONLY]])
       return { scene, handle }
     }
 
@@ -252,27 +250,14 @@ describe('caps', () => {
       expect([closing.state, mds.flushes.length]).to.deep.equal(['resolved', 1])
     })
 
-    it('a snap message causes no flushsnap, which a later snapshot would apply to the truncated file', async () => {
+    it('a snap message causes no second flushsnap, which a later snapshot would apply to the truncated file', async () => {
       const { scene } = await flushAtRevoke()
+      const sizes = (): bigint[] => scene.mds.snapFlushes.map(({ size }) => size)
+      expect(sizes()).to.deep.equal([1n])
       scene.mds.snap()
       await scene.settle()
-      expect(scene.mds.snapFlushes).to.deep.equal([])
+      expect(sizes()).to.deep.equal([1n])
     })
-
-    for (const [kind, changes] of [
-      ['has hard links', { nlink: 2 }],
-      ['has a snap realm of its own', { cap: capOf({ caps: SHARED | Cap.FileWr, realm: FILE_INO }) }],
-      ['may have got a hard link while its cap lacked Ls', { cap: capOf() }]
-    ] as const) {
-      it(`a file that ${kind} has sent its flushsnap before that flush, and sends no other`, async () => {
-        const { scene } = await flushAtRevoke(changes)
-        const sizes = (): bigint[] => scene.mds.snapFlushes.map(({ size }) => size)
-        expect(sizes()).to.deep.equal([1n])
-        scene.mds.snap()
-        await scene.settle()
-        expect(sizes()).to.deep.equal([1n])
-      })
-    }
 
     it('a failover reclaims Fw and repeats the flush, so that the size is not lost', async () => {
       const { scene, handle } = await flushAtRevoke()
@@ -287,7 +272,7 @@ describe('caps', () => {
       const { mds } = scene
       track(handle.close())
       await scene.settle()
-      mds.caps(CapOp.Import, { capId: 8n, migrateSeq: 1, caps: SHARED, wanted: 0 })
+      mds.caps(CapOp.Import, { capId: 8n, migrateSeq: 1, caps: READ_ONLY, wanted: 0 })
       await scene.settle()
       expect([mds.flushes.length, mds.updates.at(-1)!.wanted & Cap.FileWr]).to.deep.equal([1, Cap.FileWr])
       mds.caps(CapOp.Grant, { capId: 8n, migrateSeq: 1, seq: 3 })
