@@ -102,6 +102,11 @@ export class DirtyState {
     this.requeue()
   }
 
+  /** Leaves the time of the completed writes out of the next flush. */
+  discardMtime(): void {
+    this.mtime = NO_TIME
+  }
+
   /** Returns an inode with the times of the unflushed writes, and the given size. */
   applyTo(inode: InodeStat, size: number): InodeStat {
     const mtime = latest(inode.mtime, this.mtime)

@@ -23,6 +23,8 @@ export class FileState {
   uid: number
   data: DataLayout
   changeAttr: bigint
+  /** Counter that the MDS raises when a client sets the times of the file. */
+  #timeWarpSeq: number
   /** Whether another client may have changed the mode, the owner or the path: the MDS has revoked As or Ls. */
   mayHaveNewPermissions = false
   hasCapabilityXattr = false
@@ -60,6 +62,7 @@ export class FileState {
     this.uid = inode.uid
     this.data = inode
     this.changeAttr = inode.changeAttr
+    this.#timeWarpSeq = inode.timeWarpSeq
   }
 
   get isStriped(): boolean {
@@ -112,9 +115,12 @@ export class FileState {
    * Merges a size from the MDS into the local one. The size with the higher truncate seq wins. With equal seqs the
    * larger size wins, since a file only grows between truncations.
    */
-  takeSize(from: Pick<InodeStat, 'size' | 'truncateSeq' | 'truncateSize' | 'changeAttr'>): void {
-    const { truncateSeq, truncateSize, changeAttr } = from
+  takeSize(from: Pick<InodeStat, 'size' | 'truncateSeq' | 'truncateSize' | 'changeAttr' | 'timeWarpSeq'>): void {
+    const { truncateSeq, truncateSize, changeAttr, timeWarpSeq } = from
     if (changeAttr > this.changeAttr) this.changeAttr = changeAttr
+    // A flush is repeated with a new cap if its acknowledgement was lost. It must not undo a utimes() that has followed it.
+    if (this.awaitsSize && timeWarpSeq > this.#timeWarpSeq) this.dirty.discardMtime()
+    this.#timeWarpSeq = Math.max(this.#timeWarpSeq, timeWarpSeq)
     // The size that comes with a new cap always wins if nothing is unflushed. A failover can undo a truncation whose
     // reply was unsafe, and a write that still carried its seq would make the OSDs truncate the objects.
     const isAuthoritative = this.awaitsSize && this.isSettled

@@ -267,6 +267,18 @@ describe('caps', () => {
       expect([sync.state, scene.mds.flushes.map(({ size }) => size)]).to.deep.equal(['resolved', [1n]])
     })
 
+    for (const [what, timeWarpSeq, hasMtime] of [
+      ['has the mtime of the write', 0, true],
+      ['has no mtime if another client has set the times meanwhile', 1, false]
+    ] as const) {
+      it(`the flush that a failover repeats ${what}`, async () => {
+        const { scene } = await flushAtRevoke()
+        scene.onConnect = mds => (mds.override = () => ({ inode: file({ timeWarpSeq }) }))
+        await scene.failOver()
+        expect(scene.mds.flushes.map(({ size, mtime }) => [size, mtime.sec > 0])).to.deep.equal([[1n, hasMtime]])
+      })
+    }
+
     it('a cap that is imported without Fw asks for Fw and repeats the flush, also if the file is closed', async () => {
       const { scene, handle } = await flushAtRevoke()
       const { mds } = scene
