@@ -30,6 +30,8 @@ export const STRIPE_UNIT = 64 * 1024
 const MAX_FILE_BYTES = 8 * STRIPE_UNIT
 /** Delay of our writes in a race. It is longer than a revocation takes, so a cap that is released early is noticed. */
 const RACE_DELAY_MS = 30
+/** One-way delay of a distant MDS. The write of a race then ends between a revoke and the news of the truncation. */
+export const MDS_DELAY_MS = 15
 const LOG_LINES = 25
 const EMPTY: Buffer = Buffer.alloc(0)
 
@@ -217,11 +219,15 @@ export class ModelFile {
     const [shorter, longer] = [truncated(this.content, size), written(this.content, offset, data)]
     const outcomes = [truncated(longer, size), written(shorter, offset, data)]
     await this.#open(writer)
-    await this.#call('cephwire', 'delayOsds', RACE_DELAY_MS)
+    // After a change of the mode, our write first asks the MDS whether it has to remove setuid.
+    const lead = this.#clients.touchesAttributes ? 2 * MDS_DELAY_MS : 0
+    await this.#call('cephwire', 'delayOsds', lead + RACE_DELAY_MS)
     await this.#change(
       [shorter, longer, ...outcomes],
       this.#call(writer, 'write', this.id, offset, data),
-      setTimeout(this.#random.below(RACE_DELAY_MS / 3)).then(() => this.#call(other, 'truncate', this.path, size))
+      setTimeout(lead + this.#random.below(RACE_DELAY_MS / 3)).then(() =>
+        this.#call(other, 'truncate', this.path, size)
+      )
     )
     this.#inFlight = { versions: outcomes }
     const judge = this.#clients.knowsSizes('libcephfs') ? this.pickSide() : 'cephwire'

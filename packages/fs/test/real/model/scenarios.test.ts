@@ -12,6 +12,7 @@ import { describeWithTestbed } from '../fixture.js'
 import { Network } from '../support/network.js'
 import { EXITED, Remote } from '../support/remote.js'
 import { LocalClient } from './client.js'
+import { MDS_DELAY_MS } from './file.js'
 import { Run } from './run.js'
 import type { FileSystem } from '@cephwire/testing/ceph'
 import type { Eviction } from '../support/testbed.js'
@@ -19,8 +20,6 @@ import type { Client } from './client.js'
 import type { Scenario } from './run.js'
 
 const ROUNDS = sized(2, 60)
-/** One-way delay of a distant MDS. A revoke and its acknowledgement then take almost as long as the write of a race. */
-const MDS_DELAY_MS = 10
 const WORKER_SOURCE = fileURLToPath(new URL('worker.ts', import.meta.url))
 
 interface Subtree {
