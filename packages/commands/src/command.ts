@@ -97,7 +97,7 @@ export function refuseHiddenArguments(command: unknown): void {
 
 /**
  * Wraps a command that the types do not cover, such as one from another release, so that it is sent unvalidated.
- * @throws TypeError if an argument is a getter of a class, inherited, or not enumerable
+ * @throws TypeError if an argument is a getter of a class, inherited, or a string or a number that is not enumerable
  */
 export function custom(fields: CommandFields): CustomCommand {
   // Anything but an object is kept for the validation to refuse. An argument is a scalar or an array of scalars.
