@@ -386,6 +386,16 @@ describe('MonClient with fake monitors', () => {
       expect(await timeoutOf(options => fake.client.getVersion('monmap', options))).to.include({ reason: 'caps' })
     })
 
+    it('a timeout after a failover does not blame a cap that the previous monitor has proved', async () => {
+      await open()
+      const answered = fake.client.statfs()
+      await fake.receive(reply())
+      await answered
+      await fake.lose()
+      fake.answerPings()
+      expect(await timeoutOf(options => fake.client.statfs(options))).to.include({ reason: 'slow' })
+    })
+
     it('after an update of a subscription, the timeout of another call does not blame the cap of that subscription', async () => {
       await open()
       fake.answerPings()

@@ -390,7 +390,7 @@ describe('caps', () => {
   })
 
   for (const method of ['sync', 'close'] as const) {
-    it(`a flush of ${method}() that crosses a snap message is repeated once for the snapshot`, async () => {
+    it(`a flush of ${method}() that crosses a snap message has exactly one flushsnap`, async () => {
       const { scene, handle } = await open()
       const { mds } = scene
       mds.autoReply.flushes = false
