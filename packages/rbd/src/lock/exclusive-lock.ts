@@ -559,6 +559,7 @@ export class ExclusiveLock implements LocalOwner {
     if (!this.locks.mayBeHeld) return false
     await Promise.allSettled(this.#updates)
     this.releaseCount++
+    this.#server?.dropAccepted()
     this.#context = undefined
     this.#isManual = false
     this.#isLockReady = false

@@ -4,7 +4,7 @@
 import { encode } from '@cephwire/codec'
 import { onAbort, setTimer, systemClock } from '@cephwire/internal'
 import { notifyMessage, NotifyOp, response, tryDecode } from './watch-notify.js'
-import type { Watch } from '@cephwire/rados'
+import type { Notification, Watch } from '@cephwire/rados'
 
 /**
  * An event from the watch on an image header: either a notification with its {@link NotifyOp}, or a gap during which
@@ -13,6 +13,8 @@ import type { Watch } from '@cephwire/rados'
 export interface HeaderEvent {
   readonly op: number | 'gap'
   readonly payload: Uint8Array
+  /** The global_id of the notifier; undefined for a gap. */
+  readonly notifier?: bigint
 }
 
 /** Callbacks for the events and errors of a watch on an image header. */
@@ -58,7 +60,7 @@ export class HeaderWatch {
 
   async #consume({ onEvent }: WatchHandler): Promise<void> {
     for await (const received of this.#watch) {
-      const event = received.kind === 'gap' ? GAP : eventOf(received.payload)
+      const event = received.kind === 'gap' ? GAP : eventOf(received)
       for (const listener of this.#listeners) listener(event)
       const result = await onEvent(event)
       if (received.kind === 'gap' || result === undefined) continue
@@ -100,7 +102,8 @@ export class HeaderWatch {
 }
 
 /** Decodes the opcode of a notification. Old clients announce a header update with an empty payload. */
-const eventOf = (payload: Uint8Array): HeaderEvent => ({
+const eventOf = ({ payload, notifier }: Notification): HeaderEvent => ({
   op: tryDecode(notifyMessage, payload)?.op ?? NotifyOp.HeaderUpdate,
-  payload
+  payload,
+  notifier
 })

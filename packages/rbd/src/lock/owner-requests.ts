@@ -4,6 +4,9 @@
   If a live client owns the exclusive lock, operations are forwarded to it. The owner's reply only confirms that the
   operation has started; progress and the result follow as notifications that carry the request ID. ForwardedRequest is the
   requester's side, and RequestServer the owner's.
+
+  When the lock moves, the requester repeats its request to the next owner. A request therefore ends with the ownership under
+  which it was accepted: a copy that ran later would undo what has happened since.
 */
 import { randomBytes } from 'node:crypto'
 import { encode, Errno, errnoName, errnoText } from '@cephwire/codec'
@@ -103,6 +106,8 @@ export class ForwardedRequest {
   /** Keys of all IDs under which the request has been sent. */
   readonly #sent = new Set<string>()
   #id: RequestId
+  /** The global_id of the current lock owner. */
+  #owner: bigint | undefined
   /** Whether an owner may have started an attempt whose result is unknown. */
   #mayHaveRun = false
   #progressAt = systemClock.now()
@@ -136,6 +141,7 @@ export class ForwardedRequest {
   async send(owner: Locker): Promise<'done' | 'unsupported' | 'retry'> {
     if (this.#stopProbing === undefined || wasStalled(this.#image.rados, this.#options)) this.restartTimeout()
     this.#stopProbing ??= probeForStall(this.#image)
+    this.#owner = owner.client
     const result = (await this.#takeQueuedResult()) ?? (await this.#attempt(owner))
     if (result === undefined) return 'retry'
     if (result >= 0) return 'done'
@@ -200,7 +206,7 @@ export class ForwardedRequest {
   }
 
   /** Reports the progress that a notification announces. Returns the result, if it announces one. */
-  #handle({ op, payload }: HeaderEvent): number | undefined {
+  #handle({ op, payload, notifier }: HeaderEvent): number | undefined {
     // The result may have been lost.
     if (op === 'gap') this.#id = this.#newId()
     const report = op === NotifyOp.AsyncProgress ? tryDecode(progressMessage, payload) : undefined
@@ -209,7 +215,9 @@ export class ForwardedRequest {
       if (report.total > 0n) this.#options.progress?.(Math.min(1, Number(report.done) / Number(report.total)))
     }
     const complete = op === NotifyOp.AsyncComplete ? tryDecode(completeMessage, payload) : undefined
-    return complete !== undefined && this.#sent.has(keyOf(complete.id)) ? complete.result : undefined
+    if (complete === undefined || !this.#sent.has(keyOf(complete.id))) return undefined
+    // A former owner may ask for a repeat after the current one has accepted the request, which would then run twice.
+    return isRetry(complete.result) && notifier !== this.#owner ? undefined : complete.result
   }
 
   get #deadline(): number {
@@ -253,11 +261,14 @@ export interface RequestHost {
 /** Runs the requests of other clients in the background, and announces their progress and results. */
 export class RequestServer {
   readonly #host: RequestHost
-  readonly #running = new Map<string, Promise<void>>()
+  /** Keys of the accepted requests that have no result yet. */
+  readonly #pending = new Set<string>()
   readonly #results = new Map<string, number>()
-  /** The newest request of each opcode. As in librbd, requests of one kind run in order. */
+  /** The newest request of each opcode, until its result is announced. As in librbd, requests of one kind run in order. */
   readonly #newest = new Map<HeaderEvent['op'], Promise<void>>()
-  readonly #stopping = new AbortController()
+  /** Controller of the requests that have been accepted since the lock was last released. */
+  #ownership = new AbortController()
+  #isStopped = false
 
   constructor(host: RequestHost) {
     this.#host = host
@@ -269,29 +280,34 @@ export class RequestServer {
     // Before Pacific, most requests have no ID, and fail to decode.
     const message = type && tryDecode(MESSAGES[type] as Codec<unknown>, payload)
     if (message === undefined) return NOT_SUPPORTED
-    if (this.#stopping.signal.aborted) return RESTART
+    if (this.#isStopped) return RESTART
     const { id, ...fields } = message as { readonly id: RequestId }
     const key = keyOf(id)
     const result = this.#results.get(key)
     if (result !== undefined) void this.#complete(id, result)
-    else if (!this.#running.has(key)) {
-      const running = Promise.resolve(this.#newest.get(op))
-        .then(() => this.#run({ type, ...fields } as OwnerRequest, id))
-        .finally(() => this.#running.delete(key))
-      this.#newest.set(op, running)
-      this.#running.set(key, running)
+    else if (!this.#pending.has(key)) {
+      const { signal } = this.#ownership
+      const run = (): Promise<void> => this.#run({ type, ...fields } as OwnerRequest, id, signal)
+      this.#pending.add(key)
+      this.#newest.set(op, Promise.resolve(this.#newest.get(op)).then(run))
     }
     return 0
   }
 
-  /** Interrupts the long operations, whose requesters then continue them, and waits for all results to be announced. */
-  async stop(): Promise<void> {
-    this.#stopping.abort()
-    await Promise.all(this.#running.values())
+  /** Interrupts the requests that have been accepted so far. Their requesters are told to send them again. */
+  dropAccepted(): void {
+    this.#ownership.abort()
+    this.#ownership = new AbortController()
   }
 
-  async #run(request: OwnerRequest, id: RequestId): Promise<void> {
-    const { signal } = this.#stopping
+  /** Interrupts the long operations, whose requesters then continue them, and waits for all results to be announced. */
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    this.dropAccepted()
+    await Promise.all(this.#newest.values())
+  }
+
+  async #run(request: OwnerRequest, id: RequestId, signal: AbortSignal): Promise<void> {
     let nextReportAt = 0
     const progress = (fraction: number): void => {
       if (systemClock.now() < nextReportAt) return
@@ -308,6 +324,8 @@ export class RequestServer {
         return signal.aborted ? RESTART : -Math.abs(typeof errno === 'number' ? errno : Errno.EIO)
       }
     )
+    // The announcement waits for the slowest watcher. Meanwhile, librbd may repeat a dropped request with the same ID.
+    this.#pending.delete(keyOf(id))
     if (!isRetry(result)) this.#results.set(keyOf(id), result)
     if (this.#results.size > MAX_RESULTS) this.#results.delete(this.#results.keys().next().value!)
     await this.#complete(id, result)
