@@ -22,6 +22,7 @@ import type { DataExtent, OpOptions, Pool, Rados, SendGuard, SnapSet, WriteOp, E
 import type { Header } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { WriteProgress } from '../core/wait.js'
+import type { CleanMarks } from './clean-marks.js'
 import type { HeadMap } from './head-map.js'
 import type { ObjectQueue } from './object-queue.js'
 
@@ -29,6 +30,7 @@ import type { ObjectQueue } from './object-queue.js'
 export interface WriteContext {
   readonly image: ImageCtx
   readonly map: HeadMap
+  readonly cleanMarks: CleanMarks
   /**
    * I/O context for writing the image's data objects. It carries the image's snapshot context, and sends an op only if
    * the exclusive lock and the header were verified recently.
@@ -223,7 +225,7 @@ export class ObjectWriter {
       const copy = async (): Promise<void> => {
         if (!(await this.#copyUpIfMissing(object))) return
         resolve()
-        await this.#map.mark(object, this.header.snapshots.length > 0 ? this.#cleanState : ObjectState.Exists)
+        await this.#markExisting(object, NO_SNAPSHOTS.seq)
       }
       this.#enqueue(object, copy).then(resolve, reject)
     })
@@ -269,9 +271,13 @@ export class ObjectWriter {
   /** Asks the OSD for the state of an object, and stores it in the object map. */
   async #markAsStored(object: number): Promise<void> {
     const { seq, clones } = await this.#listClones(object)
-    const isClean = seq < (this.header.snapshots.at(-1)?.id ?? 0n)
     const exists = clones.some(({ id }) => id === undefined)
-    await this.#map.mark(object, !exists ? ObjectState.None : isClean ? this.#cleanState : ObjectState.Exists)
+    await (exists ? this.#markExisting(object, seq) : this.#map.mark(object, ObjectState.None))
+  }
+
+  /** Marks an object as clean or dirty, given the sequence number of the snapshot context of its last write. */
+  #markExisting(object: number, seq: bigint): Promise<void> {
+    return this.#context.cleanMarks.mark(cls.HEAD, seq, state => this.#map.mark(object, state))
   }
 
   /** Truncates an object to drop its trailing zeros. */
@@ -369,9 +375,10 @@ export class ObjectWriter {
   async #copyUpIntoSnapshots(object: number, inherited: readonly DataExtent[]): Promise<void> {
     const { features, snapshots, layout } = this.header
     const mapped = features.has('object-map') ? snapshots.filter(({ size }) => object < countObjects(layout, size)) : []
+    const { cleanMarks } = this.#context
     // For fast-diff, the data is new in the oldest snapshot and unchanged in the later ones.
     await settleAll(
-      mapped.map(({ id }, i) => this.#markInSnapshot(id, object, i === 0 ? ObjectState.Exists : this.#cleanState))
+      mapped.map(({ id }) => cleanMarks.mark(id, NO_SNAPSHOTS.seq, state => this.#markInSnapshot(id, object, state)))
     )
     const op = this.#data.with({ snapContext: NO_SNAPSHOTS }).writeOp(this.#oid(object))
     await cls.addUpdates(op, sparseCopyup(inherited)).run(UNLIMITED)
@@ -421,11 +428,6 @@ export class ObjectWriter {
 
   async #listClones(object: number): Promise<SnapSet> {
     return (await ignoreErrno('ENOENT', this.#data.listClones(this.#oid(object), UNLIMITED))) ?? { seq: 0n, clones: [] }
-  }
-
-  /** Object map state for an object that is unchanged since the previous snapshot. */
-  get #cleanState(): number {
-    return this.header.features.has('fast-diff') ? ObjectState.ExistsClean : ObjectState.Exists
   }
 
   #oid(object: number): string {

@@ -23,6 +23,7 @@ import { imageError } from '../core/errors.js'
 import { checkOpFeatures, checkWritable, headerOid } from '../core/header.js'
 import { atHead, bindImageCtx, refreshImageCtx } from '../core/image-ctx.js'
 import { objectMapOid } from '../core/object-map.js'
+import { waitFor } from '../core/wait.js'
 import { ExclusiveLock } from './exclusive-lock.js'
 import { nameOf } from './managed-lock.js'
 import { ForwardedRequest } from './owner-requests.js'
@@ -165,6 +166,13 @@ export class Operation {
   #followLease(): void {
     const { rados, pool } = this.image
     this.image = { ...bindImageCtx(this.#lock!.lease.image, rados), pool, operation: this }
+  }
+
+  /** Re-reads the header if writes run beside this operation, and waits for the clean marks that rely on the old one. */
+  async drainCleanMarks(): Promise<void> {
+    if (this.#guard?.blocksWrites !== false) return
+    await this.refresh()
+    await waitFor(this.#lock!.cleanMarks.drain(), this.image, this.options)
   }
 
   /** Returns a writer for the image's data objects that uses the current header. Needs the lock. */
