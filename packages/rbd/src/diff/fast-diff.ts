@@ -1,6 +1,7 @@
 /*
   Diffs based on object maps                 src/librbd/object_map/DiffRequest.cc
 */
+import { countObjects } from '@cephwire/rados/internal'
 import * as cls from '../cls/rbd.js'
 import { headerOid } from '../core/header.js'
 import { loadMaps, ObjectState, stateOf } from '../core/object-map.js'
@@ -52,6 +53,7 @@ export async function loadMapDiff(
   const first = maps[0]!
   const last = maps.at(-1)!
   const later = maps.slice(1)
+  const backedObjects = countObjects(header.layout, view.overlap)
   const hasCleanState = header.features.has('fast-diff')
   const all = [{ offset: 0, length: header.layout.objectSize }]
   const written = { data: all, zeros: [] }
@@ -62,7 +64,8 @@ export async function loadMapDiff(
     const exists = stateOf(last, object) !== ObjectState.None
     if (!existed && !exists) return UNCHANGED
     if (!hasCleanState) return undefined
-    if (!exists) return removed
+    // A copy-up reaches the maps one by one, so an object within the parent overlap may only seem to have been removed.
+    if (!exists) return object < backedObjects ? undefined : removed
     if (!existed || later.some(map => stateOf(map, object) !== ObjectState.ExistsClean)) return written
     return fastDiff ? UNCHANGED : undefined
   }
