@@ -44,7 +44,7 @@ export interface SessionOp {
   state: OpState
 }
 
-/** The PG shard and the `hobject_t` of an op, for matching against backoff ranges. */
+/** The PG shard and the `hobject_t` of an op, for matching against backoffs. */
 export interface OpLocation {
   readonly pg: PgId
   readonly shard: number
@@ -297,7 +297,7 @@ export class OsdSession<Op extends SessionOp> {
   #handleBackoff(backoff: MOSDBackoff): void {
     if (backoff.op === BackoffOp.Block) {
       this.#backoffs.set(backoff.id, backoff)
-      // The OSD has dropped the pending ops in the range, so they are resent on unblock.
+      // The OSD has dropped the pending ops that the backoff covers, so they are resent on unblock.
       for (const op of this.ops.filter(op => this.#covers(backoff, op))) {
         op.state = 'backoff'
         this.#queue.delete(op)
@@ -315,12 +315,13 @@ export class OsdSession<Op extends SessionOp> {
     return this.#backoffs.size > 0 && [...this.#backoffs.values()].some(backoff => this.#covers(backoff, op))
   }
 
-  /** Returns whether the object of an op is in the range of a backoff. */
+  /** Returns whether an op is subject to a backoff, which is either for one object or for a whole PG. */
   #covers({ pgid, begin, end }: MOSDBackoff, op: Op): boolean {
     const { pg, shard, object } = this.#host.locate(op)
     if (pgid.pgid.pool !== pg.pool || pgid.pgid.seed !== pg.seed || pgid.shard !== shard) return false
-    const from = compareHObjects(object, begin)
-    return from === 0 || (from > 0 && compareHObjects(object, end) < 0)
+    // The range of a PG is not compared. After a merge, the OSD also drops the ops on the objects that the PG has gained.
+    const isForPg = compareHObjects(begin, end) !== 0
+    return isForPg || compareHObjects(object, begin) === 0
   }
 }
 

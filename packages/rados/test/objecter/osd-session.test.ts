@@ -1,10 +1,15 @@
+import { osdMapObjectToPg } from '@cephwire/maps'
+import { encodeMessage, MOSDBackoff } from '@cephwire/messages'
+import { FIRST_HOBJECT, NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { ConnectionFaultError } from '@cephwire/messenger'
 import { connect, RadosTimeoutError } from '@cephwire/rados'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { useSimulation } from '../support/simulation.js'
+import type { HObject } from '@cephwire/messages/internal/osd-ops'
 
 const MiB = 2 ** 20
+const BackoffOp = { Block: 1, Unblock: 3 }
 
 describe('OsdSession', () => {
   const s = useSimulation()
@@ -98,6 +103,49 @@ describe('OsdSession', () => {
     end()
     await s.time.advance(100)
     expect(watch.sinceConfirmed).to.be.below(5000)
+  })
+
+  /** Lets the primary block a range of one of the PGs of the pool, and returns a function that unblocks it. */
+  async function block(seed: number, begin: HObject, end: HObject): Promise<() => void> {
+    const pgid = { pgid: { pool: s.pool.id, seed }, shard: -1 }
+    const send = (op: number): void =>
+      void s.primary.connections[0]!.send(encodeMessage(MOSDBackoff, { pgid, mapEpoch: 0, op, id: 1n, begin, end }))
+    send(BackoffOp.Block)
+    await s.time.advance(100)
+    return () => send(BackoffOp.Unblock)
+  }
+
+  const boundAt = (hash: number): HObject => ({ ...FIRST_HOBJECT, pool: s.pool.id, hash })
+
+  it('appends keep their order if the backoff of their PG has the range from before a merge', async () => {
+    s.primary.faults = { silent: true }
+    const dropped = s.pool.append('a', '1')
+    // No object is in this range.
+    const unblock = await block(0, boundAt(0), boundAt(2 ** 31))
+    s.primary.faults = {}
+    const later = s.pool.append('a', '2')
+    await s.time.advance(100)
+    unblock()
+    await s.time.run(later)
+    expect(await s.time.run(s.pool.read('a', 'utf8'))).to.equal('12')
+    await s.time.run(dropped)
+  })
+
+  it('the backoff of a PG that has been split holds up no op of another PG in its range', async () => {
+    await block(1, boundAt(0), { ...FIRST_HOBJECT, max: true })
+    expect(await s.time.run(s.pool.stat('a'))).to.include({ size: 0 })
+  })
+
+  it('the backoff of one object holds up only the ops on that object', async () => {
+    const { hash } = osdMapObjectToPg(s.cluster.state.osdmap.map, { pool: s.pool.id, name: 'a' })!
+    const object = { ...boundAt(hash), oid: 'a', snap: NO_SNAP }
+    const unblock = await block(0, object, object)
+    const completed: string[] = []
+    const [held, other] = ['a', 'b'].map(oid => s.pool.append(oid, '1').then(() => completed.push(oid)))
+    await s.time.run(other!)
+    unblock()
+    await s.time.run(held!)
+    expect(completed).to.deep.equal(['b', 'a'])
   })
 
   it('a connection is closed after a minute without ops, and the next op opens another', async () => {
