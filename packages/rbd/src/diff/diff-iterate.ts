@@ -43,8 +43,8 @@ export interface DiffOptions extends ListExtentsOptions {
   readonly wholeObject?: boolean | undefined
   /**
    * Whether to skip the objects that the object maps of a `fast-diff` image mark as unchanged. Together with
-   * `wholeObject`, this computes the diff without querying any data object. Do not use it for backups, because it
-   * misses changes made by `rbd snap rollback`. Default: false.
+   * `wholeObject`, this computes the diff from the maps, and queries hardly any data object. Do not use it for backups,
+   * because it misses changes made by `rbd snap rollback`. Default: false.
    */
   readonly fastDiff?: boolean | undefined
   /** Whether to include the data that a clone inherits from its parent. Default: true. */

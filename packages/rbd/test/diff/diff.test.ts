@@ -1,7 +1,10 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
+import { updateMap } from '../../src/cls/io.js'
+import { addUpdates } from '../../src/cls/rbd.js'
 import { openImageCtx } from '../../src/core/image-ctx.js'
+import { objectMapOid, ObjectState } from '../../src/core/object-map.js'
 import { diffSince } from '../../src/diff/diff-iterate.js'
 import { KiB, useFixture } from '../support/fixture.js'
 import { collect, fill } from '../support/transfer.js'
@@ -35,6 +38,25 @@ describe('Image#diff() and Image#listExtents()', () => {
     await clone.createSnapshot('c')
     return clone.at('c')
   }
+
+  it('a whole-object diff of a clone reports no zeros for an object whose copy-up has reached only the older map', async () => {
+    const parent = await f.rbd.create('rbd/parent', OBJECT, { objectSize: OBJECT })
+    await fill(f.rbd, 'rbd/parent', [0, OBJECT, 1])
+    await parent.createSnapshot('s')
+    const clone = await parent.at('s').clone('rbd/clone', { format: 2 })
+    await clone.resize(2 * OBJECT)
+    await fill(f.rbd, 'rbd/clone', [OBJECT, OBJECT, 2])
+    const { id } = await clone.createSnapshot('a')
+    await clone.resize(OBJECT, { allowShrink: true })
+    await clone.resize(2 * OBJECT)
+    await clone.createSnapshot('b')
+    await addUpdates(f.pool.writeOp(objectMapOid(clone.id, id)), updateMap(0, 1, ObjectState.Exists)).run()
+    // The object beyond the overlap has really been removed, which the maps alone show.
+    const diff = async (): Promise<void> => {
+      expect(await rangesOf(clone.at('b'), { from: 'a', wholeObject: true })).to.deep.equal([[OBJECT, OBJECT, false]])
+    }
+    expect(await dataOpsOf(diff)).to.deep.equal([`${clone.objectPrefix}.${'0'.repeat(16)}`])
+  })
 
   it('listing the extents of a snapshot of a million-object clone costs one op per object that exists in the clone or its parent', async () => {
     const clone = await hugeClone()

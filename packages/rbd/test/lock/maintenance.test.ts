@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { encode, Errno } from '@cephwire/codec'
-import { s32, versioned } from '@cephwire/codec/struct'
+import { s32, u64, versioned } from '@cephwire/codec/struct'
 import { systemClock } from '@cephwire/internal'
 import { RadosTimeoutError } from '@cephwire/rados'
 import { rejection, until } from '@cephwire/testing/async'
@@ -12,11 +12,14 @@ import * as cls from '../../src/cls/rbd.js'
 import { loadMapQuery, objectMapOid, ObjectState, stateOf } from '../../src/core/object-map.js'
 import { failOnce } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
+import type { Pool } from '@cephwire/rados'
 import type { BulkOptions, Image } from '@cephwire/rbd'
 
 const OBJECTS = 96
 const SIZE = OBJECTS * 4 * KiB
-const NOTIFY = { requestLock: 2, acquiredLock: 0, complete: 5 }
+const NOTIFY = { requestLock: 2, acquiredLock: 0, releasedLock: 1, complete: 5, resize: 7 }
+/** Result with which an owner asks for a request to be repeated: -ERESTART. */
+const RESTART = -85
 const RESPONSE = versioned({ v: 1, compat: 1 }, { result: s32 })
 
 describe('maintenance operations on an image that is in use', () => {
@@ -172,7 +175,14 @@ describe('maintenance operations on an image that is in use', () => {
     expect(await rejection(image.acquireExclusiveLock())).to.include({ code: 'EINVAL' })
   })
 
-  type Notify = (op: number, ...fields: Buffer[]) => Promise<unknown>
+  type Notify = (op: number, ...fields: Uint8Array[]) => Promise<unknown>
+
+  function notifierOf(pool: Pool, oid: string): Notify {
+    return (op, ...fields) => {
+      const body = Buffer.concat([Buffer.of(op, 0, 0, 0), ...fields])
+      return pool.notify(oid, Buffer.concat([Buffer.of(7, 1, body.length, 0, 0, 0), body]))
+    }
+  }
 
   /** Takes the lock of an image for a client that passes each forwarded request to `onRequest`. */
   async function startOwner(
@@ -183,10 +193,7 @@ describe('maintenance operations on an image that is in use', () => {
     const watch = pool.watch(oid)
     await watch.ready()
     await pool.lock(oid, 'rbd_lock', { cookie: `auto ${watch.cookie}`, tag: 'internal', duration: 0 })
-    const notify: Notify = (op, ...fields) => {
-      const body = Buffer.concat([Buffer.of(op, 0, 0, 0), ...fields])
-      return pool.notify(oid, Buffer.concat([Buffer.of(7, 1, body.length, 0, 0, 0), body]))
-    }
+    const notify = notifierOf(pool, oid)
     const serve = async (): Promise<void> => {
       for await (const event of watch) {
         if (event.kind !== 'notify' || event.payload.readUInt32LE(6) <= NOTIFY.complete) continue
@@ -209,6 +216,84 @@ describe('maintenance operations on an image that is in use', () => {
       ])
     })
     await image.resize(2 * SIZE, { timeout: 20_000 })
+  })
+
+  it('a forwarded request is not sent again if a former owner asks for that after the current one has accepted it', async () => {
+    restoreTime = stepTime()
+    const image = await f.rbd.create('rbd/disk', SIZE)
+    const asFormerOwner = notifierOf((await f.connect()).pool, `rbd_header.${image.id}`)
+    let requests = 0
+    await startOwner(image, async ({ id, reply }, notify) => {
+      await reply(0)
+      if (++requests > 1) return
+      void asFormerOwner(NOTIFY.complete, id, encode(s32, RESTART))
+        .then(() => systemClock.sleep(1000))
+        .then(() => notify(NOTIFY.complete, id, encode(s32, 0)))
+        .catch(() => undefined)
+    })
+    await image.resize(2 * SIZE)
+    expect(requests).to.equal(1)
+  })
+
+  it('an owner that has accepted a resize during a handover does not run it when it gets the lock back', async () => {
+    const image = await f.rbd.create('rbd/disk', SIZE, { dataPool: 'data' })
+    const { rbd, rados } = await f.connect()
+    const owner = await rbd.open('rbd/disk', { writable: true })
+    await owner.write('first')
+    const watch = f.pool.watch(`rbd_header.${image.id}`)
+    await watch.ready()
+    const notify = notifierOf(f.pool, `rbd_header.${image.id}`)
+    const results: number[] = []
+    const listen = async (): Promise<void> => {
+      for await (const event of watch) {
+        if (event.kind !== 'notify') continue
+        const op = event.payload.readUInt32LE(6)
+        if (op === NOTIFY.complete) results.push(event.payload.readInt32LE(34))
+        // This ends the owner's wait for its successor.
+        if (op === NOTIFY.releasedLock) notify(NOTIFY.acquiredLock, Buffer.alloc(16)).catch(() => undefined)
+      }
+    }
+    listen().catch(() => undefined)
+
+    // The handover waits for the first write, and the second write takes the lock back.
+    f.cluster.state.osdmap.updatePool('data', { flags: new Set(['hashpspool', 'full'] as const) })
+    await rados.listPools()
+    const writes = [owner.write('stuck')]
+    await notify(NOTIFY.requestLock, Buffer.alloc(17))
+    await notify(NOTIFY.resize, encode(u64, BigInt(SIZE / 2)), Buffer.alloc(24), Buffer.of(1))
+    writes.push(owner.write('last', { offset: SIZE - 4 }))
+    f.cluster.state.osdmap.updatePool('data', { flags: new Set(['hashpspool'] as const) })
+    await Promise.all(writes)
+    await until('the owner has announced a result', () => Promise.resolve(results.length > 0))
+    await owner.close()
+    expect([results, (await f.rbd.open('rbd/disk')).size]).to.deep.equal([[RESTART], SIZE])
+  })
+
+  it('a forwarded flatten() is finished by the client to which the owner hands the lock over', async () => {
+    const { image, guest } = await createClone()
+    const next = await (await f.connect()).rbd.open('rbd/disk', { writable: true })
+    await guest.write('g')
+    let written: Promise<void> | undefined
+    await image.flatten({ progress: () => void (written ??= next.write('n', { offset: 1 })) })
+    await written
+    expect([image.parent, await textAt(image, 0), await textAt(image, SIZE - 2)]).to.deep.equal([undefined, 'gn', 'pp'])
+  })
+
+  it('the owner removes a snapshot for another client while its own flatten() waits for space in a full pool', async () => {
+    await createClone()
+    await (await f.rbd.open('rbd/parent@s')).clone('rbd/other', { format: 2, dataPool: 'data' })
+    const { rbd, rados } = await f.connect()
+    const owner = await rbd.open('rbd/other', { writable: true })
+    await owner.createSnapshot('a')
+    f.cluster.state.osdmap.updatePool('data', { flags: new Set(['hashpspool', 'full', 'selfmanaged_snaps'] as const) })
+    await rados.listPools()
+    let flattened: Promise<void> | undefined
+    await new Promise(progress => (flattened = owner.flatten({ progress })))
+    await (await f.rbd.open('rbd/other')).removeSnapshot('a')
+    expect(owner.parent).not.to.equal(undefined)
+    f.cluster.state.osdmap.updatePool('data', { flags: new Set(['hashpspool', 'selfmanaged_snaps'] as const) })
+    await flattened
+    expect(await owner.checkObjectMap()).to.equal(true)
   })
 
   const REPEATED = [

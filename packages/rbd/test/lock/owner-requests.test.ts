@@ -1,0 +1,33 @@
+import { once } from 'node:events'
+import { setImmediate } from 'node:timers/promises'
+import { expect } from 'chai'
+import { RequestServer } from '../../src/lock/owner-requests.js'
+import { NotifyOp } from '../../src/lock/watch-notify.js'
+
+/** A request to flatten, whose ID is all zeros. */
+const FLATTEN = {
+  op: NotifyOp.Flatten,
+  payload: Buffer.concat([Buffer.of(7, 1, 28, 0, 0, 0, NotifyOp.Flatten, 0, 0, 0), Buffer.alloc(24)])
+}
+
+describe('RequestServer', () => {
+  it('a dropped request runs again if it is repeated with its ID while a slow watcher delays the announcement', async () => {
+    const watcher = new AbortController()
+    const acknowledged = once(watcher.signal, 'abort')
+    const results: number[] = []
+    const server = new RequestServer({
+      execute: (_, { signal }) => Promise.resolve(!signal!.aborted),
+      async notify(message) {
+        results.push(Buffer.from(message).readInt32LE(34))
+        await acknowledged
+      }
+    })
+    server.accept(FLATTEN)
+    server.dropAccepted()
+    await setImmediate()
+    server.accept(FLATTEN)
+    watcher.abort()
+    await setImmediate()
+    expect(results).to.deep.equal([-85, 0])
+  })
+})
