@@ -105,7 +105,7 @@ export const guarantees = {
   ],
   release: [of('tools', ['release/rehearsal/release.test.ts']), of('tools', ['reliability/build-cache.test.ts'])],
   layers: [of('tools', ['reliability/boundaries.test.ts'])],
-  'image-model': [of('rbd', ['test/model/model.test.ts', 'test/real/model.test.ts'])],
+  'image-model': [of('rbd', ['test/model/model.test.ts', 'test/real/model.test.ts', 'test/real/competing/*.test.ts'])],
   'image-mutants': [of('tools', ['reliability/image-mutants.test.ts'])],
   'file-model': [of('fs', ['test/real/model/*.test.ts'])],
   'file-mutants': [of('tools', ['reliability/fs-mutants.test.ts'])],
