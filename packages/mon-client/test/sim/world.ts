@@ -388,11 +388,20 @@ export class World {
     await Promise.race([this.ledger.idle(), enough])
     deadline.abort(new Error('no more'))
     for (const name of this.ledger.pending()) this.#fail(`${name} does not settle`)
-    // Let aborted attempts and separate connections finish closing. That of a watcher which ends meanwhile may still be open.
-    const { dedicated } = this.#watchers
-    await clock.sleep(1000 + 10 * this.#init.schedule.setup.latency[1])
+    await this.#checkConnections()
+  }
+
+  /** Checks that a client at rest has no connections but those of its session and of its watchers. */
+  async #checkConnections(): Promise<void> {
+    // Let aborted attempts and separate connections finish closing. The wait is repeated if a watcher ends meanwhile: its
+    // own connection has to close, or its last MMonSubscribe gets no reply, which on a slow link starts a hunt for another monitor.
+    let running: number
+    do {
+      running = this.#watchers.running
+      await this.clock.sleep(1000 + 10 * this.#init.schedule.setup.latency[1])
+    } while (this.#watchers.running < running)
     const { length } = this.#network.connections
-    const max = 1 + Math.max(dedicated, this.#watchers.dedicated)
+    const max = 1 + this.#watchers.dedicated
     if (length < 1 || length > max) this.#fail(`${length} connections of a client with a session, expected 1 to ${max}`)
   }
 
