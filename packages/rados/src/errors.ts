@@ -267,3 +267,7 @@ export const closedError: ErrorFactory = (ref, mayHaveExecuted) => new RadosClos
 export const blocklistedError: ErrorFactory = (ref, mayHaveExecuted) => new BlocklistedError(ref, mayHaveExecuted)
 export const clusterResetError: ErrorFactory = (ref, mayHaveExecuted) =>
   new PoolDeletedError(ref, mayHaveExecuted, 'The cluster was redeployed or restored: open the pool again')
+
+/** Creates a TypeError with the code ERR_INVALID_STATE, for a call that comes too late. */
+export const invalidState = (message: string): TypeError =>
+  Object.assign(new TypeError(message), { code: 'ERR_INVALID_STATE' })

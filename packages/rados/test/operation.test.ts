@@ -1,8 +1,9 @@
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { useFixture } from './support/fixture.js'
+import type { WriteOp } from '@cephwire/rados'
 
-describe('the output of writes', () => {
+describe('compound ops and the output of writes', () => {
   const f = useFixture()
   const LONG = 'x'.repeat(100)
 
@@ -24,6 +25,62 @@ describe('the output of writes', () => {
     const [reading, writing] = [pool.readOp('a').read(), pool.writeOp('a').truncate(0)]
     expect(() => writing.mayFail(() => reading as never)).to.throw(TypeError, 'op.mayFail()')
     expect(() => reading.mayFail(() => writing as never)).to.throw(TypeError, 'op.mayFail()')
+  })
+
+  it('steps that are added in statements of their own are executed, and their results are returned', async () => {
+    const { pool } = await f.open()
+    const writing = pool.writeOp('steps')
+    writing.writeFull('0')
+    for (const digit of '12') writing.append(digit)
+    await writing.run()
+    const reading = pool.readOp('steps')
+    reading.read('utf8')
+    reading.assertExists()
+    reading.mayFail(op => {
+      op.read({ offset: 2, encoding: 'utf8' })
+      return op
+    })
+    expect((await reading.run()).results).to.deep.equal(['012', '2'])
+  })
+
+  it('a guard that is added in a statement of its own keeps the data of another writer', async () => {
+    const { pool } = await f.open()
+    const { version } = await pool.writeFull('guarded', 'first')
+    await pool.writeFull('guarded', 'second')
+    const op = pool.writeOp('guarded')
+    op.assertVersion(version)
+    expect(await rejection(op.writeFull('stale').run())).to.include({ code: 'ERANGE' })
+    expect(await f.stored('guarded')).to.equal('second')
+  })
+
+  it('an op can be run again, but a step after the first run() is a TypeError, even while the op is in flight', async () => {
+    const { pool } = await f.open()
+    const op = pool.writeOp('again').append('x')
+    const running = op.run()
+    expect(() => op.append('y'))
+      .to.throw(TypeError, 'after run()')
+      .that.includes({ code: 'ERR_INVALID_STATE' })
+    await running
+    expect(() => op.mayFail(optional => optional.remove())).to.throw(TypeError, 'after run()')
+    await op.run()
+    expect(await f.stored('again')).to.equal('xx')
+  })
+
+  it('mayFail() refuses any op but the one that it has handed out, and takes no steps from a function that fails', async () => {
+    const { pool } = await f.open()
+    const op = pool.writeOp('kept').writeFull('data')
+    expect(() => op.mayFail(() => pool.writeOp('other').remove())).to.throw(TypeError, 'op.mayFail()')
+    expect(() => op.mayFail(() => op)).to.throw(TypeError, 'op.mayFail()')
+    expect(() => op.mayFail(optional => optional.remove().truncate(-1))).to.throw(RangeError)
+    await op.run()
+    expect(await f.stored('kept')).to.equal('data')
+  })
+
+  it('a step that is added to the argument of mayFail() after its function has returned is a TypeError', async () => {
+    const { pool } = await f.open()
+    let kept!: WriteOp
+    pool.writeOp('a').mayFail(op => (kept = op))
+    expect(() => kept.remove()).to.throw(TypeError, 'mayFail()')
   })
 
   it('a class method with a long output writes, alone and in a write op, and returns no output', async () => {
