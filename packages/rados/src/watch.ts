@@ -11,7 +11,7 @@
 */
 import { OsdWatchOp } from '@cephwire/messages/internal/osd-ops'
 import { copyBuffer, onAbort, Queue, systemClock } from '@cephwire/internal'
-import { isErrno, PoolNotFoundError, RadosError, RadosTimeoutError } from './errors.js'
+import { invalidState, isErrno, PoolNotFoundError, RadosError, RadosTimeoutError } from './errors.js'
 import { wholeOutcome } from './io-context.js'
 import { joinRequest } from './lifecycle.js'
 import { LINGER_RESET } from './objecter/op.js'
@@ -63,6 +63,7 @@ export interface Notification {
    * empty reply is sent when the next event is requested. An abort cancels the wait, not the request. Implements
    * `rados_notify_ack()`.
    *
+   * @throws TypeError if the payload cannot be sent, because a reply with another payload or the empty reply has been sent
    * @throws RadosError
    */
   reply(payload?: BytesLike, options?: OpOptions): Promise<void>
@@ -243,10 +244,19 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
     if (opcode === WatchOpcode.Disconnect) this.#linger.abort(WATCH_ENDED)
     if (opcode !== WatchOpcode.Notify) return
     let acked: Promise<void> | undefined
-    const send = (payload: BytesLike, timeout: number | undefined): Promise<void> =>
-      (acked ??= this.#host
-        .run([steps.notifyAck(notifyId, this.cookie, payload)], { timeout }, { bypassesQueues: true }, 'notifyAck')
-        .then(() => undefined))
+    let sentPayload: BytesLike | undefined
+    const send = (payload: BytesLike, timeout: number | undefined): Promise<void> => {
+      if (acked === undefined) {
+        const ack = [steps.notifyAck(notifyId, this.cookie, payload)]
+        acked = this.#host.run(ack, { timeout }, { bypassesQueues: true }, 'notifyAck').then(() => undefined)
+        sentPayload = payload
+      } else if (payload !== '' && payload !== sentPayload) {
+        throw invalidState(
+          'notification.reply(): a reply has already been sent; reply once, before requesting the next event'
+        )
+      }
+      return acked
+    }
     const reply: Notification['reply'] = (payload = '', options?) =>
       joinRequest('notification.reply', options, timeout => send(payload, timeout))
     if (this.#queued === MAX_QUEUED_NOTIFICATIONS) {

@@ -1,7 +1,8 @@
 import { connect, RadosError, RadosTimeoutError } from '@cephwire/rados'
 import { createTestMonitor } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import type { Pool, Rados, Watch, WatchEvent } from '@cephwire/rados'
+import type { Notification, Pool, Rados, Watch, WatchEvent } from '@cephwire/rados'
 import type { TestCluster } from '@cephwire/test-monitor'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
@@ -55,6 +56,26 @@ describe('Pool#watch() and notify()', () => {
     expect(timedOut).to.deep.equal([])
     await two.close()
     expect(await waiting).to.deep.equal({ value: undefined, done: true })
+  })
+
+  it('reply() with a payload rejects after the request for the next event has sent the empty reply', async () => {
+    const watch = await watching()
+    const notified = pool.notify('bell', 'ding')
+    const event = (await nextOf(watch)) as Notification
+    void watch.next()
+    expect(await rejection(event.reply('dong'), TypeError)).to.include({ code: 'ERR_INVALID_STATE' })
+    await event.reply()
+    expect((await notified).replies.map(({ payload }) => text(payload))).to.deep.equal([''])
+  })
+
+  it('a second reply() waits for the first if it has the same payload or none, and rejects with another', async () => {
+    const watch = await watching()
+    const notified = pool.notify('bell', 'ding')
+    const event = (await nextOf(watch)) as Notification
+    const payload = bytes('dong')
+    await Promise.all([event.reply(payload), event.reply(payload), event.reply()])
+    await rejection(event.reply('other'), TypeError)
+    expect((await notified).replies.map(({ payload }) => text(payload))).to.deep.equal(['dong'])
   })
 
   it('notify() lists unresponsive watchers in timedOut, and rejects if its own timeout expires first', async () => {
