@@ -1,7 +1,7 @@
 import { asFloat } from './ceph-float.js'
 import { CustomCommand } from './command.js'
 import { mgrFloatArguments, signatures } from './generated/signatures.js'
-import { hasTypedResult } from './results/known-results.js'
+import { defaultsToJson } from './results/known-results.js'
 import type { CommandFields, CommandInput } from './command.js'
 
 /*
@@ -161,10 +161,10 @@ export function prepareMgrCommand(command: unknown): unknown {
   return withFormat(ready)
 }
 
-/** Defaults `format` to `json` for commands that have a result type. */
+/** Defaults `format` to `json` for commands that have a result type, unless JSON would hide their failure. */
 export function withFormat(command: Readonly<Record<string, unknown>>): CommandFields {
   const ready = command as CommandFields
-  return ready['format'] === undefined && hasTypedResult(ready.prefix) ? { ...ready, format: 'json' } : ready
+  return ready['format'] === undefined && defaultsToJson(ready.prefix) ? { ...ready, format: 'json' } : ready
 }
 
 function signatureOf(prefix: string): Signature | undefined {

@@ -16,8 +16,8 @@ export interface CommandArguments extends KnownArguments {}
 /**
  * Type of the JSON output of each command, by prefix. Extensible by module augmentation, like `CommandArguments`.
  *
- * `format` defaults to `json` only for the built-in entries, whose list changes only in a major release. Pass `format`
- * for a command that you add.
+ * `format` defaults to `json` only for the built-in entries except `osd safe-to-destroy`. Their list changes only in a major
+ * release. Pass `format` for a command that you add.
  */
 export interface CommandResults extends KnownResults {}
 
@@ -45,10 +45,10 @@ export type CommandResult<P extends CommandPrefix, C = unknown> =
       : P extends keyof CommandResults
         ? CommandResults[P]
         : unknown
-    : Extract<
-        CommandResult<P>,
-        P extends keyof KnownResults ? (C extends unknown ? KnownResults<C> : never)[P] : unknown
-      >
+    : (P extends keyof KnownResults ? (C extends unknown ? KnownResults<C> : never)[P] : unknown) extends infer Selected
+      ? // The second member is for an entry that is `unknown` until `C` selects a type.
+        Extract<CommandResult<P>, Selected> | Extract<Selected, CommandResult<P>>
+      : never
 
 /**
  * Member of a parameter's union from which TypeScript infers `C`, the type of the argument. It resolves to `never`, so

@@ -1,5 +1,5 @@
 import { CephFloat, custom } from '@cephwire/commands'
-import { matchBuiltinSignature } from '@cephwire/commands/internal'
+import { matchBuiltinSignature, prepareMgrCommand } from '@cephwire/commands/internal'
 import { expect } from 'chai'
 import type { CommandInput } from '@cephwire/commands/argparse'
 
@@ -64,5 +64,12 @@ describe('matchBuiltinSignature()', () => {
     expect(matched({ prefix: 'status' })).to.deep.equal({ prefix: 'status', format: 'json' })
     expect(matched({ prefix: 'status', format: 'plain' })).to.deep.equal({ prefix: 'status', format: 'plain' })
     expect(matched({ prefix: 'auth del', entity: 'client.x' })).to.not.have.property('format')
+  })
+
+  it('osd safe-to-destroy gets no default format, since JSON hides its failure', () => {
+    const command = { prefix: 'osd safe-to-destroy', ids: ['0'] }
+    expect(prepareMgrCommand(command)).to.deep.equal(command)
+    expect(prepareMgrCommand({ ...command, format: 'json' })).to.include({ format: 'json' })
+    expect(prepareMgrCommand({ prefix: 'osd df' })).to.include({ format: 'json' })
   })
 })

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { connect, custom } from '@cephwire/mon-client'
+import { rejection } from '@cephwire/testing/async'
 import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { moduleCalls, MODULES, prepareModules, SETTINGS } from './support/module-calls.js'
@@ -120,7 +121,8 @@ for (const release of releasesUnderTest()) {
       for (const [prefix, tries] of Object.entries(commands)) {
         for (const { input = '', ...args } of tries as readonly { input?: string }[]) {
           const reply = await client.command(custom({ prefix, ...args, format: 'json' }), { input })
-          lines.push(`export const reply${lines.length}: CommandResult<'${prefix}'> = ${JSON.stringify(reply.json())}`)
+          const type = `CommandResult<'${prefix}', ${JSON.stringify({ ...args, format: 'json' })}>`
+          lines.push(`export const reply${lines.length}: ${type} = ${JSON.stringify(reply.json())}`)
         }
       }
     }
@@ -156,6 +158,13 @@ for (const release of releasesUnderTest()) {
     after(async () => {
       await mon.close()
       await cluster.stop()
+    })
+
+    it('the command object of osd safe-to-destroy rejects for an OSD that holds data, unless it asks for JSON', async () => {
+      const command = { prefix: 'osd safe-to-destroy', ids: ['0'] } as const
+      expect(await rejection(mon.command(command))).to.include({ code: 'EBUSY' })
+      expect(await rejection(mon.mgrCommand(command))).to.include({ code: 'EBUSY' })
+      expect((await mon.command({ ...command, format: 'json' })).json().safe_to_destroy).to.deep.equal([])
     })
 
     it('the JSON replies of an empty, a healthy and an untidy cluster match the result types exactly', async () => {
