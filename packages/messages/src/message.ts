@@ -1,6 +1,6 @@
 import { encode, IncompatibleVersionError, Reader } from '@cephwire/codec'
 import { Table } from '@cephwire/codec/struct'
-import { MessageType } from './message-types.js'
+import { MessageType, messageTypeName } from './message-types.js'
 import type { Encode, Features, Optional, ReaderLimits } from '@cephwire/codec'
 import type { Fields, FieldsValue, Irregular } from '@cephwire/codec/struct'
 
@@ -86,14 +86,24 @@ export function encodeMessage<T>(codec: MessageCodec<T>, value: T, features?: Fe
 /**
  * Decodes a front section with the given codec. Skips bytes after the last known field, as Ceph does, because releases
  * have appended fields without incrementing the version.
+ * @throws TypeError if the message has a `type` that is not the codec's
  * @throws IncompatibleVersionError if `header.compat_version` is newer than the codec
  * @throws CodecError if the front is malformed
  */
 export function decodeFront<T>(
   codec: MessageCodec<T>,
-  { version, compatVersion, front }: Omit<EncodedMessage, 'type'>,
+  {
+    type = codec.type,
+    version,
+    compatVersion,
+    front
+  }: Omit<EncodedMessage, 'type'> & Optional<Pick<EncodedMessage, 'type'>>,
   limits?: Optional<ReaderLimits>
 ): T {
+  if (type !== codec.type) {
+    const text = `Cannot decode ${messageTypeName(type)} as ${codec.name}: check the type of the message first`
+    throw Object.assign(new TypeError(text), { code: 'ERR_INVALID_ARG_VALUE' })
+  }
   const r = new Reader(front, limits)
   return r.field(codec.name, r => {
     if (compatVersion > codec.headVersion) {

@@ -1,5 +1,5 @@
 import { fromHex, IncompatibleVersionError, toHex, TruncatedError } from '@cephwire/codec'
-import { decodeFront, encodeMessage, MMonGetVersion, MMonMap } from '@cephwire/messages'
+import { decodeFront, encodeMessage, MCommandReply, MMonCommandAck, MMonGetVersion, MMonMap } from '@cephwire/messages'
 import { expect } from 'chai'
 
 describe('encodeMessage()', () => {
@@ -19,6 +19,13 @@ describe('decodeFront()', () => {
   it('decodeFront() throws IncompatibleVersionError if compat_version is newer than the codec', () => {
     const read = (): unknown => decodeFront(MMonMap, { version: 3, compatVersion: 2, front: fromHex('00000000') })
     expect(read).to.throw(IncompatibleVersionError).that.includes({ structV: 3, structCompat: 2, supported: 1 })
+  })
+
+  it('decodeFront() throws a TypeError for a message of another type, even if its front would decode', () => {
+    const refusal = encodeMessage(MMonCommandAck, { version: 0n, r: -22, rs: 'command not known', cmd: [] })
+    expect(() => decodeFront(MCommandReply, refusal))
+      .to.throw(TypeError, 'MMonCommandAck as MCommandReply')
+      .that.includes({ code: 'ERR_INVALID_ARG_VALUE' })
   })
 
   it('decodeFront() accepts a compat_version of 0', () => {
