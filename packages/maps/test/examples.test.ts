@@ -21,7 +21,7 @@ describeExamples(
       'osd.0 in',
       'pool 1 rbd: size 3 → 2',
       'max_osd 0 → 1',
-      '713 bytes'
+      '780 bytes'
     ],
     '04-json.ts': ['"quota_max_bytes":4611686018427387904', '"quota_max_bytes":"4611686018427387904"']
   },

@@ -25,7 +25,7 @@
 
   A CRUSH map has neither a version nor a length: it fills its whole bufferlist.
 */
-import { CephFeature, CodecError, haveFeature } from '@cephwire/codec'
+import { CephFeature, CodecError, encode, haveFeature } from '@cephwire/codec'
 import { sortedByNumber, withJson, readTail } from '@cephwire/codec/internal'
 import { byteString, map, record, s32, u32, u8 } from '@cephwire/codec/struct'
 import {
@@ -354,3 +354,17 @@ export const crushMapCodec: Codec<CrushMap> = withJson(crushMapToJson, {
   encode: encodeCrushMap,
   decode: decodeCrushMap
 })
+
+/** Encodes a CRUSH map without buckets, rules or names. Its legacy tunables require no feature of a client. */
+export function encodeEmptyCrushMap(): Uint8Array {
+  const none = new Map<never, never>()
+  const names = { typeMap: none, nameMap: none, ruleNameMap: none, classMap: none, className: none, classBucket: none }
+  return encode(crushMapCodec, {
+    buckets: [],
+    rules: [],
+    maxDevices: 0,
+    tunables: LEGACY_TUNABLES,
+    chooseArgs: none,
+    ...names
+  })
+}

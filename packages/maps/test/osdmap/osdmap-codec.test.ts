@@ -13,6 +13,7 @@ import {
 import {
   createOsdMap,
   createPgPool,
+  crushMapCodec,
   decodeOsdMap,
   MapCrcError,
   OSD_IN,
@@ -148,6 +149,11 @@ describe('osdMapCodec', () => {
     const map = decode(osdMapCodec, encode(osdMapCodec, createOsdMap({ fsid: FSID, maxOsd: 2 })))
     expect([[...map.osdState], [...map.clientAddrs], map.osdInfo.at(1)?.upFrom]).to.deep.equal([[0, 0], [[], []], 0])
     expect(createOsdMap({ fsid: FSID, osdState: [1, 1, 1] })).to.deep.include({ maxOsd: 3, osdWeight: [0, 0, 0] })
+  })
+
+  it('createOsdMap() without crush has a valid CRUSH map without buckets or rules', () => {
+    const { crush } = decodeOsdMap(encode(osdMapCodec, createOsdMap({ fsid: FSID })))
+    expect(decode(crushMapCodec, crush)).to.deep.include({ buckets: [], rules: [] })
   })
 
   it('osdMapCodec round-trips the classic encodings, versions 5 and 6', () => {

@@ -2,14 +2,17 @@ import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { formatPgId, fromHex, parsePgId, stringifyJson } from '@cephwire/codec'
+import { encode, formatPgId, fromHex, parsePgId, stringifyJson } from '@cephwire/codec'
 import {
+  createOsdMap,
+  createPgPool,
   decodeOsdMap,
   diffOsdMaps,
   osdMapCodec,
   osdMapIncrementalCodec,
   osdMapPgToOsds,
-  osdMapToJson
+  osdMapToJson,
+  PoolType
 } from '@cephwire/maps'
 import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { parseJson } from '@cephwire/testing/encoding'
@@ -193,6 +196,14 @@ for (const release of releasesUnderTest()) {
         const last = stored.get(`full_${made.epoch}`)!
         expect(made.epoch).to.be.greaterThan(dumps.at(-1)!.epoch + changes / 2)
         expect(diffOsdMaps(made, decodeOsdMap(last)).lines).to.deep.equal([])
+
+        // Ceph also decodes a map from createOsdMap(), whose default CRUSH map places no PG.
+        const pools = new Map([[1n, createPgPool({ type: PoolType.Replicated, size: 3, pgNum: 1 })]])
+        const { fsid, requireOsdRelease } = made
+        const created = createOsdMap({ fsid, epoch: 1, requireOsdRelease, pools, poolNames: new Map([[1n, 'rbd']]) })
+        expect(await placedPgs(cluster, encode(osdMapCodec, created))).to.deep.equal({
+          '1.0': { raw: [], up: [], acting: [], upPrimary: -1, actingPrimary: -1 }
+        })
       } finally {
         await cluster.stop()
       }
