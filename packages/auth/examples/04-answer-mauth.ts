@@ -13,6 +13,8 @@ import type { Connection, Message } from '@cephwire/messenger'
 
 /** Time that a msgr1 client has for its authentication, which the timeout of the handshake does not cover. */
 const AUTH_TIMEOUT_MS = 10_000
+/** Maximum number of messages that a msgr1 client may send before it is authenticated. cephx needs two. */
+const MAX_AUTH_MESSAGES = 8
 
 /** Passes an MAuth to the session, and sends the result as an MAuthReply. */
 function answerAuth(connection: Connection, session: AuthSession, message: Message): void {
@@ -45,8 +47,11 @@ async function serve(socket: Socket, addr: EntityAddr, session: AuthSession): Pr
   const timer = setTimeout(() => {
     if (!session.authenticated) connection.destroy(new Error('The client did not authenticate in time'))
   }, AUTH_TIMEOUT_MS)
+  let received = 0
   try {
     for await (const message of connection) {
+      if (!session.authenticated && ++received > MAX_AUTH_MESSAGES)
+        throw new Error('The client sent too many messages before it authenticated')
       if (connection.state !== 'ready') continue // the connection is ending, but its last messages still arrive
       // Handle other types here, but only if session.authenticated is true: on msgr1, any peer gets this far.
       if (message.type === MAuth.type) answerAuth(connection, session, message)

@@ -130,6 +130,19 @@ describe('the example server that answers MAuth', () => {
     expect(errors).to.have.length(1)
   })
 
+  it('a msgr1 client is disconnected at its ninth message, unless it has authenticated', async () => {
+    const authenticator = cephx({ entity, key })
+    const known = await open('v1', authenticator)
+    await authenticateLegacy(known, authenticator)
+    for (let i = 0; i < 9; i++) await renew(known, authenticator, ServiceId.Osd)
+
+    const keyless = await open('v1', cephx({ entity, key: wrongKey }))
+    const request = { version: 0n, protocol: AuthMethod.Cephx, authPayload: new Uint8Array(0), monmapEpoch: 0 }
+    for (let i = 0; i < 9; i++) keyless.send(encodeMessage(MAuth, request))
+    await keyless.closed
+    expect(errors.map(String)).to.deep.equal(['Error: The client sent too many messages before it authenticated'])
+  })
+
   it('after 10 s, a msgr1 client is disconnected only if it has not authenticated', async () => {
     const clock = installFakeTimers({ toFake: ['setTimeout', 'clearTimeout'], shouldClearNativeTimers: true })
     try {
