@@ -404,9 +404,27 @@ describe('MonClient with fake monitors', () => {
       await waiting
       expect(await timeoutOf(options => fake.client.getVersion('monmap', options))).to.include({ reason: 'slow' })
     })
+
+    it('an update of the osdmap subscription proves its cap, but the reply to getOsdMaps() does not', async () => {
+      await open()
+      fake.answerPings()
+      const waitForEpoch = (epoch: number): Promise<MonTimeoutError> =>
+        timeoutOf(options => fake.client.waitForMap('osdmap', epoch, options))
+      const waiting = fake.client.waitForMap('osdmap', 2)
+      const fetched = fake.client.getOsdMaps(1, 1, { kind: 'maps' })
+      await settle()
+      await fake.receive(fullMapOf(1, 0))
+      await fetched
+      const afterReply = await waitForEpoch(9)
+      await fake.receive(fullMapOf(2, 0))
+      await waiting
+      const afterUpdate = await waitForEpoch(9)
+      expect([afterReply.reason, afterUpdate.reason]).to.deep.equal(['caps', 'slow'])
+      expect(afterReply.hint).to.include('osd r')
+    })
   })
 
-  it('a command with a getter among its arguments is a TypeError, and is not sent', async () => {
+  it('a command with a getter among its arguments is a TypeError that names the getter, and is not sent', async () => {
     class CreateKey {
       readonly prefix = 'auth get-or-create'
       readonly entity = 'client.app'

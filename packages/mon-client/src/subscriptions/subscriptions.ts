@@ -241,17 +241,19 @@ export class Subscriptions {
 
   /**
    * Routes a message of the main session to the matching shared subscriptions.
+   * @param options `isReply`: whether the message is the reply to a request. The watchers can use its maps, but it does not
+   *   show that the monitor serves their subscription: MMonGetOSDMap needs no caps.
    * @returns whether the message had a watcher
    * @throws CodecError
    */
-  handle(message: Message): boolean {
+  handle(message: Message, { isReply = false } = {}): boolean {
     let watched = false
     for (const subscription of [...this.#shared.values()]) {
       const { feed, name, watchers } = subscription
       const update = feed.type === message.type ? feed.read(message, name) : undefined
       if (update === undefined) continue
       watched ||= watchers.size > 0
-      this.#init.onUpdate?.(name)
+      if (!isReply) this.#init.onUpdate?.(name)
       this.offer(name, { message, ...update })
     }
     return watched
