@@ -7,18 +7,18 @@ export const isRoot = (level: object | null): boolean =>
   level === Object.prototype || level === null || Object.hasOwn(level, 'isPrototypeOf')
 
 /**
- * Returns whether an object has a field that a spread misses: one that is inherited, a getter of its class, or a string or a number
+ * Returns the name of a field that a spread misses, if the object has one: an inherited field, or a getter, a string or a number
  * that is not enumerable. Other hidden values are helpers and flags, such as `util` of node-config and `__esModule`.
  */
-export function hasHiddenFields(object: object): boolean {
+export function findHiddenField(object: object): string | undefined {
   for (let level: object | null = object; !isRoot(level); level = Object.getPrototypeOf(level) as object | null) {
     for (const name of Object.getOwnPropertyNames(level)) {
       if (Object.prototype.propertyIsEnumerable.call(object, name)) continue
       const property = Object.getOwnPropertyDescriptor(level, name)
-      if (property !== undefined && isField(property)) return true
+      if (property !== undefined && isField(property)) return name
     }
   }
-  return false
+  return undefined
 }
 
 function isField(property: PropertyDescriptor): boolean {

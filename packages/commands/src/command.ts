@@ -1,4 +1,4 @@
-import { hasHiddenFields } from '@cephwire/codec/internal'
+import { findHiddenField } from '@cephwire/codec/internal'
 import type { KnownArguments } from './generated/arguments.js'
 import type { KnownResults } from './results/known-results.js'
 
@@ -89,15 +89,16 @@ export type CommandInput = string | CommandFields | CustomCommand
 
 /** Throws a TypeError if a command object has an argument that an enumeration misses, since the command would run without it. */
 export function refuseHiddenArguments(command: unknown): void {
-  if (typeof command !== 'object' || command === null || Array.isArray(command) || !hasHiddenFields(command)) return
-  const message =
-    'A command must be a plain object, without getters of a class, or inherited or non-enumerable arguments'
+  if (typeof command !== 'object' || command === null || Array.isArray(command)) return
+  const name = findHiddenField(command)
+  if (name === undefined) return
+  const message = `The property "${name}" of the command is a getter, inherited or not enumerable: pass a plain object`
   throw Object.assign(new TypeError(message), { code: 'ERR_INVALID_ARG_TYPE' })
 }
 
 /**
  * Wraps a command that the types do not cover, such as one from another release, so that it is sent unvalidated.
- * @throws TypeError if an argument is a getter of a class, inherited, or a string or a number that is not enumerable
+ * @throws TypeError if an argument is inherited, or is a getter, a string or a number that is not enumerable
  */
 export function custom(fields: CommandFields): CustomCommand {
   // Anything but an object is kept for the validation to refuse. An argument is a scalar or an array of scalars.

@@ -435,9 +435,11 @@ describe('MonClient with fake monitors', () => {
     const { client } = await open()
     const cmd = new CreateKey() as never
     for (const call of [() => client.command(cmd), () => client.mgrCommand(cmd), () => client.tell('mon.a', cmd)]) {
-      expect((await rejection(call(), TypeError)).message).to.include('getters')
+      expect((await rejection(call(), TypeError)).message).to.include('"caps"')
     }
-    expect(() => custom(cmd)).to.throw(TypeError, 'getters')
+    expect(() => custom(cmd)).to.throw(TypeError, '"caps"')
+    const hidden = Object.defineProperty({ prefix: 'health' }, 'detail', { get: () => 'detail' })
+    expect(() => custom(hidden)).to.throw(TypeError, '"detail"')
     expect(fake.sent(MMonCommand.type)).to.deep.equal([])
   })
 
