@@ -48,9 +48,13 @@ describe('The test cluster, as the tests of a user see it', () => {
     expect((await pool.stat('b')).mtime).to.deep.equal(mtime)
   })
 
-  it('a pool with the flag nodelete cannot be deleted', async () => {
+  it('a pool with the flag nodelete cannot be deleted, and the error names the pool and the possible causes', async () => {
     await rados.mon.command('osd pool set data nodelete true')
-    expect(await rejection(rados.deletePool('data'))).to.include({ code: 'EPERM' })
+    for (const ref of ['data', pool.id]) {
+      const error = await rejection(rados.deletePool(ref))
+      expect(error).to.include({ code: 'EPERM', errno: -1 })
+      expect(error.message).to.match(/pool 'data'.*mon_allow_pool_delete.*nodelete.*allow service osd rw/)
+    }
   })
 
   it('a pool can be created with the id of a CRUSH rule that exists', async () => {

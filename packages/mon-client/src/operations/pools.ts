@@ -1,7 +1,8 @@
-import { Reader } from '@cephwire/codec'
+import { Errno, Reader } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MPoolOp, MPoolOpReply, PoolOpCode } from '@cephwire/messages'
 import { checkCall, requestOptions } from '../call-options.js'
 import { invalidArgument, MonCommandError } from '../errors.js'
+import { formatCaps, LEAST_CAPS } from '../least-caps.js'
 import { changeSnap, createPool, inSteps, listSnaps, nameOrId } from './named-pools.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { Message } from '@cephwire/messenger'
@@ -26,7 +27,8 @@ export interface PoolOps {
   /**
    * Permanently deletes a pool and all its objects. Concurrent deletions of the same pool all succeed. Implements
    * `rados_pool_delete()`.
-   * @throws MonCommandError with EPERM unless mon_allow_pool_delete is set, EBUSY for a CephFS pool
+   * @throws MonCommandError with EPERM unless mon_allow_pool_delete is set, for a pool with the flag `nodelete`, or without
+   *   the caps; EBUSY for a CephFS pool
    */
   remove(pool: PoolRef, options?: RequestOptions): Promise<PoolOpResult>
   /**
@@ -75,12 +77,13 @@ export function createPoolOps(context: PoolContext): PoolOps {
     operation: string,
     pool: PoolRef,
     options: RequestOptions,
-    request: RequestFor<T>
+    request: (fsid: string, pool: number, name: string) => BareRequest<T>
   ): Promise<T> => {
     const ref = nameOrId(context, pool)
-    return inSteps(context, operation, options, async steps =>
-      steps.run(request(monmaps.monmap.fsid, (await steps.pool(ref)).pool_id))
-    )
+    return inSteps(context, operation, options, async steps => {
+      const { pool_id: id, pool_name: name } = await steps.pool(ref)
+      return steps.run(request(monmaps.monmap.fsid, id, name))
+    })
   }
   /**
    * Sends a pool request that needs the pool's id. If the caller passed an id, the request is sent immediately, without
@@ -148,13 +151,19 @@ type PoolOpInit = Pick<MPoolOp, 'fsid' | 'op' | 'pool'> & Partial<Pick<MPoolOp, 
 /** Value of `crushRule` that selects the cluster's default rule. */
 const NO_RULE = -1
 
-function request<T>(operation: string, init: PoolOpInit, decode: (reply: MPoolOpReply) => T): BareRequest<T> {
+/** Creates an MPoolOp request. Its reply has no status text, so `epermStatus` supplies one for EPERM. */
+function request<T>(
+  operation: string,
+  init: PoolOpInit,
+  decode: (reply: MPoolOpReply) => T,
+  epermStatus = ''
+): BareRequest<T> {
   const message: MPoolOp = { version: 0n, snapid: 0n, name: '', crushRule: NO_RULE, ...init }
   return {
     operation,
     encode: tid => ({ tid, ...encodeMessage(MPoolOp, message) }),
     replyType: MPoolOpReply.type,
-    decode: reply => decode(acceptedReply(reply, operation))
+    decode: reply => decode(acceptedReply(reply, operation, epermStatus))
   }
 }
 
@@ -162,21 +171,26 @@ function request<T>(operation: string, init: PoolOpInit, decode: (reply: MPoolOp
  * Decodes an MPoolOpReply.
  * @throws MonCommandError for a negative return code; CodecError
  */
-function acceptedReply(message: Message, operation: string): MPoolOpReply {
+function acceptedReply(message: Message, operation: string, epermStatus: string): MPoolOpReply {
   const reply = decodeFront(MPoolOpReply, message)
-  if (reply.replyCode < 0) throw new MonCommandError({ code: reply.replyCode, status: '' }, operation)
+  const code = reply.replyCode
+  if (code < 0) throw new MonCommandError({ code, status: code === -Errno.EPERM ? epermStatus : '' }, operation)
   return reply
 }
 
 const epochOf = ({ epoch }: MPoolOpReply): PoolOpResult => ({ epoch })
+
+const deletionRefused = (name: string): string =>
+  `pool '${name}' was not deleted: the monitors need mon_allow_pool_delete = true, the pool must not have the flag nodelete, ` +
+  `and the client needs the caps ${formatCaps(LEAST_CAPS['pools.remove()'])}`
 
 type PoolRequest = BareRequest<PoolOpResult>
 
 /** Request factories for the pool operations that use MPoolOp. */
 export const poolRequests = {
   // Send no name: given the name of any existing pool, monitors return 0 and delete nothing.
-  delete: (fsid: string, pool: number): PoolRequest =>
-    request('pool delete', { fsid, op: PoolOpCode.Delete, pool }, epochOf),
+  delete: (fsid: string, pool: number, name: string): PoolRequest =>
+    request('pool delete', { fsid, op: PoolOpCode.Delete, pool }, epochOf, deletionRefused(name)),
   createSelfManagedSnapshot: (fsid: string, pool: number): BareRequest<SelfManagedSnapshot> =>
     request('pool selfmanaged mksnap', { fsid, op: PoolOpCode.CreateUnmanagedSnap, pool }, decodeUnmanagedSnap),
   removeSelfManagedSnapshot: (fsid: string, pool: number, snapid: bigint): PoolRequest =>

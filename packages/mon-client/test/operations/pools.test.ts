@@ -14,7 +14,7 @@ const nothing = { version: 0n, fsid: FSID, pool: 0, snapid: 0n, name: '', crushR
 const requests = [
   {
     operation: 'pool delete',
-    request: poolRequests.delete(FSID, 4),
+    request: poolRequests.delete(FSID, 4, 'data'),
     sent: { ...nothing, op: PoolOpCode.Delete, pool: 4 }
   },
   {
