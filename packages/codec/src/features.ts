@@ -15,7 +15,7 @@ const inc3 = (n: number): bigint => bit(n) | bit(57) | bit(28)
 
 /**
  * Bit masks of all current Ceph features (CEPH_FEATUREMASK_*). The mask of a feature that reuses a retired bit also
- * includes Ceph's incarnation bits.
+ * includes Ceph's incarnation bits, which other masks share: test a feature with {@link haveFeature}, not with `&`.
  */
 export const CephFeature = {
   UID: bit(0),

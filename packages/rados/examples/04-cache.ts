@@ -25,7 +25,8 @@ function read(): Promise<string> {
 
 console.log(await read())
 await pool.writeFull('settings', 'green')
-await pool.notify('settings', 'changed') // resolves when all watchers have acknowledged it
+const { timedOut } = await pool.notify('settings', 'changed') // resolves even if a watcher has not replied
+if (timedOut.length > 0) console.error(`${timedOut.length} caches may be stale`)
 console.log(await read())
 
 await watch.close()

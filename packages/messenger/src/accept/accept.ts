@@ -44,6 +44,8 @@ function readAcceptInit(given: AcceptInit): InternalAcceptInit {
 /**
  * Performs the server side of the handshake on an accepted transport, and takes ownership of the transport.
  *
+ * On msgr1, the peer of a monitor is not yet authenticated when the call resolves: it authenticates afterwards, with MAuth messages.
+ *
  * @returns a connection that is ready for messages. Its `peer` holds the identity that the client reported: entity name,
  *   addresses and features. The number in that name is not verified, and `ceph` often sends a negative one. The client's
  *   global_id is `connection.globalId`
