@@ -188,7 +188,8 @@ export class RequestIssuer {
     return issuedAt => {
       const sentAt = Math.max(issuedAt, sessionSince(client))
       const limit = REPLY_LIMIT_MS + 10 * setup.latency[1] + (sentAt > issuedAt ? HEAD_START_MS : 0)
-      return sim.faultFreeSince > sentAt || clock.now() - sentAt <= work + limit
+      // A request at the very end of a schedule has the same time as the healing that follows it.
+      return sim.faultFreeSince >= sentAt || clock.now() - sentAt <= work + limit
     }
   }
 }

@@ -54,7 +54,7 @@ describe('A client in simulated time', () => {
       expect((await simulate(seed)).violations, `${seed}`).to.deep.equal([])
     for (const seed of [472, 684, 57_126])
       expect((await simulate(seed, { slow: 'link' })).violations, `${seed}`).to.deep.equal([])
-    for (const seed of [23, 779])
+    for (const seed of [23, 779, 80_991])
       expect((await simulate(seed, { slow: 'monitor' })).violations, `${seed}`).to.deep.equal([])
   })
 
