@@ -422,6 +422,18 @@ describe('MonClient with fake monitors', () => {
       expect([afterReply.reason, afterUpdate.reason]).to.deep.equal(['caps', 'slow'])
       expect(afterReply.hint).to.include('osd r')
     })
+
+    it('the second reply to two equal calls of getOsdMaps() proves no cap, although no call waits for it', async () => {
+      await open()
+      fake.answerPings()
+      const waiting = timeoutOf(options => fake.client.waitForMap('osdmap', 9, options))
+      const fetched = [1, 2].map(() => fake.client.getOsdMaps(1, 1, { kind: 'maps' }))
+      await settle()
+      await fake.receive(fullMapOf(1, 0))
+      await Promise.all(fetched)
+      await fake.receive(fullMapOf(1, 0))
+      expect(await waiting).to.include({ reason: 'caps' })
+    })
   })
 
   it('a command with a getter among its arguments is a TypeError that names the getter, and is not sent', async () => {

@@ -2,7 +2,6 @@ import { decodeFront, encodeMessage, MMonGetVersion, MMonGetVersionReply } from 
 import { invalidArgument, MonSessionError, argumentOutOfRange, sanitize } from '../errors.js'
 import { LEAST_CAPS } from '../least-caps.js'
 import { LatestBuffer } from '../subscriptions/buffers.js'
-import { capsOf } from '../subscriptions/caps.js'
 import { feedFor } from '../subscriptions/raw.js'
 import { nextOf } from '../subscriptions/watcher.js'
 import type { Message, OutgoingMessage } from '@cephwire/messenger'
@@ -106,10 +105,7 @@ export async function waitForMap(
     await nextOf(subscriptions.open(map, feed, buffer, { start: epoch, onetime: true }), signal)
   }
   await calls.withTimeout(operation, options, wait, () => {
-    // The subscription may have its map from a reply to getOsdMaps(), so its own cap is left to the proof by an update.
-    const caps = capsCheck
-      .unprovenCaps(map)
-      .filter(cap => subscriptions.have(map) === undefined || cap === capsOf(map).caps)
+    const caps = subscriptions.isServed(map) ? [] : capsCheck.unprovenCaps(map)
     const hidden = map.startsWith('mdsmap') ? ', or the caps of the key hide that file system (fsname=)' : ''
     return { hints: { caps, otherwise: `there is no such epoch yet${hidden}` } }
   })

@@ -6,7 +6,7 @@ import type { ClientContext } from '../context.js'
 import type { BareRequest } from '../requests/request.js'
 import type { WaitOptions } from '../call-options.js'
 
-type OsdMapsContext = Pick<ClientContext, 'calls' | 'requests' | 'monmaps'>
+type OsdMapsContext = Pick<ClientContext, 'calls' | 'requests' | 'monmaps' | 'subscriptions'>
 
 /** Options of `getOsdMaps()`. */
 export interface GetOsdMapsOptions extends WaitOptions {
@@ -16,7 +16,7 @@ export interface GetOsdMapsOptions extends WaitOptions {
 
 /** Fetches a range of osdmaps, sending one MMonGetOSDMap after another until the range is complete. */
 export async function getOsdMaps(
-  { calls, requests, monmaps }: OsdMapsContext,
+  { calls, requests, monmaps, subscriptions }: OsdMapsContext,
   from: number,
   to: number,
   { signal, timeout, ...kind }: GetOsdMapsOptions
@@ -24,7 +24,10 @@ export async function getOsdMaps(
   const collector = new OsdMapsCollector(monmaps.monmap.fsid, { from, to, ...kind })
   const operation = `osdmaps ${from} to ${to}`
   let wasSent = false
-  const onSent = (): void => void (wasSent = true)
+  const onSent = (): void => {
+    wasSent = true
+    subscriptions.expectOsdMapReply()
+  }
   const collect = async (signal: AbortSignal): Promise<void> => {
     while ((await requests.run({ ...osdMapsRequest(operation, collector), onSent, signal, timeout: 0 })) !== 'done');
   }

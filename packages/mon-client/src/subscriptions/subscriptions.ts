@@ -5,7 +5,7 @@
   - dedicated.ts: the log, config-key prefixes and mdsmaps get one session for each watcher.
 */
 import { setTimer } from '@cephwire/internal'
-import { encodeMessage, MMonGetMap } from '@cephwire/messages'
+import { encodeMessage, MMonGetMap, MOSDMap } from '@cephwire/messages'
 import { needsCaps, needsSecondCap } from './caps.js'
 import { DedicatedSubscription } from './dedicated.js'
 import { SubscriptionRenewal } from './renewal.js'
@@ -59,6 +59,8 @@ export class Subscriptions {
   #barriersSent = 0
   #barriersPassed = 0
   readonly #awaitingReply = new Set<AnyWatcher>()
+  /** Number of replies to MMonGetOSDMap that are due in this session. */
+  #dueOsdMapReplies = 0
   #resets = 0
   /**
    * Whether a cluster reset was already handled in this session, since several subscriptions may detect the same reset.
@@ -98,6 +100,20 @@ export class Subscriptions {
   /** Returns the highest version that a shared subscription has received. */
   have(name: string): bigint | undefined {
     return this.#shared.get(name)?.have
+  }
+
+  /** Returns whether a monitor has sent a version for a shared subscription, which shows that the client has its caps. */
+  isServed(name: string): boolean {
+    const subscription = this.#shared.get(name)
+    return subscription?.have !== undefined && subscription.hasOwnUpdate
+  }
+
+  /**
+   * Records that an MMonGetOSDMap has been sent. Its reply looks like an update of the osdmap subscription, but needs no caps.
+   * Only the MOSDMap messages in excess of such requests show that the monitor serves the subscription.
+   */
+  expectOsdMapReply(): void {
+    this.#dueOsdMapReplies++
   }
 
   open<U, T>(
@@ -151,7 +167,7 @@ export class Subscriptions {
     const subscription = this.#shared.get(name) ?? new SharedSubscription(name, feed)
     this.#shared.set(name, subscription)
     subscription.add(watcher)
-    if (needsCaps(name) && subscription.have === undefined && !watcher.begun) this.#awaitReply(watcher)
+    if (needsCaps(name) && !this.isServed(name) && !watcher.begun) this.#awaitReply(watcher)
     this.#sync()
   }
 
@@ -241,12 +257,12 @@ export class Subscriptions {
 
   /**
    * Routes a message of the main session to the matching shared subscriptions.
-   * @param options `isReply`: whether the message is the reply to a request. The watchers can use its maps, but it does not
-   *   show that the monitor serves their subscription: MMonGetOSDMap needs no caps.
    * @returns whether the message had a watcher
    * @throws CodecError
    */
-  handle(message: Message, { isReply = false } = {}): boolean {
+  handle(message: Message): boolean {
+    const isReply = message.type === MOSDMap.type && this.#dueOsdMapReplies > 0
+    if (isReply) this.#dueOsdMapReplies--
     let watched = false
     for (const subscription of [...this.#shared.values()]) {
       const { feed, name, watchers } = subscription
@@ -254,20 +270,23 @@ export class Subscriptions {
       if (update === undefined) continue
       watched ||= watchers.size > 0
       if (!isReply) this.#init.onUpdate?.(name)
-      this.offer(name, { message, ...update })
+      this.offer(name, { message, ...update }, { isReply })
     }
     return watched
   }
 
   /** Delivers an already decoded update to the shared subscription with the given name. */
-  offer(name: string, update: Update<unknown>): void {
+  offer(name: string, update: Update<unknown>, { isReply = false } = {}): void {
     const subscription = this.#shared.get(name)
     if (subscription === undefined) return
     if (subscription.showsReset(update)) {
       subscription.reset()
       this.#clusterWasReset(subscription)
     }
-    for (const watcher of subscription.watchers) this.#awaitingReply.delete(watcher)
+    if (!isReply) {
+      subscription.hasOwnUpdate = true
+      for (const watcher of subscription.watchers) this.#awaitingReply.delete(watcher)
+    }
     subscription.deliver(update)
     if (name === 'mgrdigest') this.#stopDigestTimer()
     this.#sync()
@@ -285,6 +304,7 @@ export class Subscriptions {
 
   sessionEnded(): void {
     this.#wasResetInSession = false
+    this.#dueOsdMapReplies = 0
     this.#renewal.sessionEnded()
     this.#stopDigestTimer()
     for (const subscription of this.#dedicated.values()) subscription.reconnect()

@@ -44,6 +44,19 @@ describe('Caps check for watchers', () => {
     ])
   })
 
+  for (const [caps, outcome] of [
+    ['allow r', { reason: 'slow' }],
+    ['allow service mon r', { code: 'EACCES' }]
+  ] as const) {
+    it(`the caps '${caps}' are still checked for waitForMap() if a reply to getOsdMaps() has reached its subscription`, async () => {
+      await connectWith(caps)
+      const wait = (): Promise<Error> => rejection(client.waitForMap('osdmap', 9999, { timeout: 15_000 }))
+      const before = wait()
+      await world.clock.run(client.getOsdMaps(1, 1))
+      for (const error of await world.clock.run(Promise.all([before, wait()]))) expect(error).to.include(outcome)
+    })
+  }
+
   it('a watcher that has the caps keeps waiting when there are no updates', async () => {
     await connectWith('allow r')
     const log = client.watch.log()
