@@ -35,7 +35,8 @@ export type Command<P extends CommandPrefix = CommandPrefix> = {
 
 /**
  * Type of the JSON output of the command with prefix `P`, or `unknown` if `CommandResults` has no entry for it. If an
- * argument decides the shape of the output, the type `C` of the command object selects that shape.
+ * argument decides the shape of the output, the type `C` of the command object selects that shape. `osd safe-to-destroy`
+ * has its type, `SafeToDestroy`, only if `C` asks for JSON.
  */
 export type CommandResult<P extends CommandPrefix, C = unknown> =
   // `C` is tested first, unless `P` ignores it. With `P` first, TypeScript 5 and 6 crash on a helper that is generic in `P`.
@@ -46,8 +47,9 @@ export type CommandResult<P extends CommandPrefix, C = unknown> =
         ? CommandResults[P]
         : unknown
     : (P extends keyof KnownResults ? (C extends unknown ? KnownResults<C> : never)[P] : unknown) extends infer Selected
-      ? // The second member is for an entry that is `unknown` until `C` selects a type.
-        Extract<CommandResult<P>, Selected> | Extract<Selected, CommandResult<P>>
+      ? unknown extends CommandResult<P>
+        ? Extract<Selected, CommandResult<P>>
+        : Extract<CommandResult<P>, Selected>
       : never
 
 /**
