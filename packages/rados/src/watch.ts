@@ -9,6 +9,7 @@
                          ←  event 3    the OSD has dropped the watch; also reported as ENOTCONN to PING and RECONNECT
                                        ETIMEDOUT to PING means that the OSD requires a RECONNECT
 */
+import { toBytes } from '@cephwire/codec/internal'
 import { OsdWatchOp } from '@cephwire/messages/internal/osd-ops'
 import { copyBuffer, onAbort, Queue, systemClock } from '@cephwire/internal'
 import { invalidState, isErrno, PoolNotFoundError, RadosError, RadosTimeoutError } from './errors.js'
@@ -60,10 +61,10 @@ export interface Notification {
   readonly notifier: bigint
   /**
    * Acknowledges the notification with an optional payload; only the first call sends a reply. If it is not called, an
-   * empty reply is sent when the next event is requested. An abort cancels the wait, not the request. Implements
+   * empty reply is sent when the next event is requested or the watch is closed. An abort cancels the wait, not the request. Implements
    * `rados_notify_ack()`.
    *
-   * @throws TypeError if the payload cannot be sent, because a reply with another payload or the empty reply has been sent
+   * @throws TypeError if there is a payload, but a reply has already been sent; instead, the error that has ended the watch, if any
    * @throws RadosError
    */
   reply(payload?: BytesLike, options?: OpOptions): Promise<void>
@@ -244,18 +245,11 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
     if (opcode === WatchOpcode.Disconnect) this.#linger.abort(WATCH_ENDED)
     if (opcode !== WatchOpcode.Notify) return
     let acked: Promise<void> | undefined
-    let sentPayload: BytesLike | undefined
     const send = (payload: BytesLike, timeout: number | undefined): Promise<void> => {
-      if (acked === undefined) {
-        const ack = [steps.notifyAck(notifyId, this.cookie, payload)]
-        acked = this.#host.run(ack, { timeout }, { bypassesQueues: true }, 'notifyAck').then(() => undefined)
-        sentPayload = payload
-      } else if (payload !== '' && payload !== sentPayload) {
-        throw invalidState(
-          'notification.reply(): a reply has already been sent; reply once, before requesting the next event'
-        )
-      }
-      return acked
+      if (acked !== undefined && toBytes(payload).length > 0) throw this.#lateReplyError()
+      return (acked ??= this.#host
+        .run([steps.notifyAck(notifyId, this.cookie, payload)], { timeout }, { bypassesQueues: true }, 'notifyAck')
+        .then(() => undefined))
     }
     const reply: Notification['reply'] = (payload = '', options?) =>
       joinRequest('notification.reply', options, timeout => send(payload, timeout))
@@ -268,6 +262,14 @@ export class Watch implements AsyncIterableIterator<WatchEvent>, AsyncDisposable
     this.#queued++
     // The payload is copied, since the consumer may retain it.
     this.#events.push({ kind: 'notify', id: notifyId, payload: copyBuffer(bl), notifier, reply })
+  }
+
+  /** Returns the error for a payload that cannot be sent, because the notification has been acknowledged. */
+  #lateReplyError(): Error {
+    if (this.#isClosed) return this.#error ?? invalidState('notification.reply(): the watch is closed')
+    return invalidState(
+      'notification.reply(): a reply has already been sent; reply once, before requesting the next event'
+    )
   }
 
   async next(): Promise<IteratorResult<WatchEvent, undefined>> {

@@ -68,14 +68,27 @@ describe('Pool#watch() and notify()', () => {
     expect((await notified).replies.map(({ payload }) => text(payload))).to.deep.equal([''])
   })
 
-  it('a second reply() waits for the first if it has the same payload or none, and rejects with another', async () => {
+  it('a second reply() waits for the first if it has no payload, and rejects if it has one', async () => {
     const watch = await watching()
     const notified = pool.notify('bell', 'ding')
     const event = (await nextOf(watch)) as Notification
     const payload = bytes('dong')
-    await Promise.all([event.reply(payload), event.reply(payload), event.reply()])
-    await rejection(event.reply('other'), TypeError)
+    await Promise.all([event.reply(payload), event.reply(new Uint8Array(0)), event.reply()])
+    await rejection(event.reply(payload), TypeError)
     expect((await notified).replies.map(({ payload }) => text(payload))).to.deep.equal(['dong'])
+  })
+
+  it('reply() with a payload says that the watch is closed, or rejects with the reason for which it was aborted', async () => {
+    const stop = new AbortController()
+    const [closed, aborted] = [await watching(), pool.watch('bell', { signal: stop.signal })]
+    await aborted.ready()
+    const notified = pool.notify('bell', 'ding')
+    const events = [await nextOf(closed), await nextOf(aborted)] as [Notification, Notification]
+    stop.abort(new Error('Shutdown'))
+    await closed.close()
+    expect((await rejection(events[0].reply('dong'), TypeError)).message).to.include('the watch is closed')
+    expect(await rejection(events[1].reply('dong'))).to.equal(stop.signal.reason)
+    await notified
   })
 
   it('notify() lists unresponsive watchers in timedOut, and rejects if its own timeout expires first', async () => {
