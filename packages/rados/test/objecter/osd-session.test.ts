@@ -109,7 +109,7 @@ describe('OsdSession', () => {
   async function block(seed: number, begin: HObject, end: HObject): Promise<() => void> {
     const pgid = { pgid: { pool: s.pool.id, seed }, shard: -1 }
     const send = (op: number): void =>
-      void s.primary.connections[0]!.send(encodeMessage(MOSDBackoff, { pgid, mapEpoch: 0, op, id: 1n, begin, end }))
+      s.primary.connections[0]!.send(encodeMessage(MOSDBackoff, { pgid, mapEpoch: 0, op, id: 1n, begin, end }))
     send(BackoffOp.Block)
     await s.time.advance(100)
     return () => send(BackoffOp.Unblock)

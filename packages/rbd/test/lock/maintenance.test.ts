@@ -288,7 +288,7 @@ describe('maintenance operations on an image that is in use', () => {
     f.cluster.state.osdmap.updatePool('data', { flags: new Set(['hashpspool', 'full', 'selfmanaged_snaps'] as const) })
     await rados.listPools()
     let flattened: Promise<void> | undefined
-    await new Promise(progress => (flattened = owner.flatten({ progress })))
+    await new Promise(progress => void (flattened = owner.flatten({ progress })))
     await (await f.rbd.open('rbd/other')).removeSnapshot('a')
     expect(owner.parent).not.to.equal(undefined)
     f.cluster.state.osdmap.updatePool('data', { flags: new Set(['hashpspool', 'selfmanaged_snaps'] as const) })
