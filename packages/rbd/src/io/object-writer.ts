@@ -6,6 +6,10 @@
 
   Each method marks the object map before it changes the object. `rbd object-map check` also compares the states "dirty" and
   "clean", so an object is marked as dirty only if it is really going to change.
+
+  An object is clean in a map if it has not changed since the previous snapshot. The removal of that snapshot corrects the map
+  once, while writes and long operations go on, so a later mark must not rely on the snapshot. The removal therefore moves the
+  snapshot to the trash and refreshes the header first. Earlier marks precede the correction, as ops on one object are ordered.
 */
 import { copyBuffer, isAllZero, onAbort, settleAll, systemClock } from '@cephwire/internal'
 import { isErrno } from '@cephwire/rados'
@@ -19,10 +23,9 @@ import { objectMapOid, ObjectState } from '../core/object-map.js'
 import { invalidateMap } from './head-map.js'
 import { ImageReader } from './image-reader.js'
 import type { DataExtent, OpOptions, Pool, Rados, SendGuard, SnapSet, WriteOp, Extent } from '@cephwire/rados'
-import type { Header } from '../core/header.js'
+import type { Header, SnapshotState } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { WriteProgress } from '../core/wait.js'
-import type { CleanMarks } from './clean-marks.js'
 import type { HeadMap } from './head-map.js'
 import type { ObjectQueue } from './object-queue.js'
 
@@ -30,7 +33,8 @@ import type { ObjectQueue } from './object-queue.js'
 export interface WriteContext {
   readonly image: ImageCtx
   readonly map: HeadMap
-  readonly cleanMarks: CleanMarks
+  /** Returns the snapshots of the latest header. Unlike those of `image`, they show a removal that has begun since. */
+  readonly currentSnapshots: () => readonly SnapshotState[]
   /**
    * I/O context for writing the image's data objects. It carries the image's snapshot context, and sends an op only if
    * the exclusive lock and the header were verified recently.
@@ -105,6 +109,9 @@ function withProgress({ data, beforeSend }: WriteContext, progress: WriteProgres
     }
   })
 }
+
+/** Returns whether the removal of a snapshot is running, or has been interrupted. */
+const isBeingRemoved = ({ kind, clones }: SnapshotState): boolean => kind === cls.SnapshotKind.Trash && clones === 0
 
 const addExtent = (op: WriteOp, { offset, data, isHole }: WriteExtent): WriteOp =>
   isHole === true ? op.zero({ offset, length: data.length }) : op.write(data, { offset })
@@ -225,7 +232,7 @@ export class ObjectWriter {
       const copy = async (): Promise<void> => {
         if (!(await this.#copyUpIfMissing(object))) return
         resolve()
-        await this.#markExisting(object, NO_SNAPSHOTS.seq)
+        await this.#map.mark(object, this.#stateIn(cls.HEAD, NO_SNAPSHOTS.seq))
       }
       this.#enqueue(object, copy).then(resolve, reject)
     })
@@ -272,12 +279,7 @@ export class ObjectWriter {
   async #markAsStored(object: number): Promise<void> {
     const { seq, clones } = await this.#listClones(object)
     const exists = clones.some(({ id }) => id === undefined)
-    await (exists ? this.#markExisting(object, seq) : this.#map.mark(object, ObjectState.None))
-  }
-
-  /** Marks an object as clean or dirty, given the sequence number of the snapshot context of its last write. */
-  #markExisting(object: number, seq: bigint): Promise<void> {
-    return this.#context.cleanMarks.mark(cls.HEAD, seq, state => this.#map.mark(object, state))
+    await this.#map.mark(object, exists ? this.#stateIn(cls.HEAD, seq) : ObjectState.None)
   }
 
   /** Truncates an object to drop its trailing zeros. */
@@ -375,11 +377,8 @@ export class ObjectWriter {
   async #copyUpIntoSnapshots(object: number, inherited: readonly DataExtent[]): Promise<void> {
     const { features, snapshots, layout } = this.header
     const mapped = features.has('object-map') ? snapshots.filter(({ size }) => object < countObjects(layout, size)) : []
-    const { cleanMarks } = this.#context
     // For fast-diff, the data is new in the oldest snapshot and unchanged in the later ones.
-    await settleAll(
-      mapped.map(({ id }) => cleanMarks.mark(id, NO_SNAPSHOTS.seq, state => this.#markInSnapshot(id, object, state)))
-    )
+    await settleAll(mapped.map(({ id }) => this.#markInSnapshot(id, object, this.#stateIn(id, NO_SNAPSHOTS.seq))))
     const op = this.#data.with({ snapContext: NO_SNAPSHOTS }).writeOp(this.#oid(object))
     await cls.addUpdates(op, sparseCopyup(inherited)).run(UNLIMITED)
   }
@@ -428,6 +427,16 @@ export class ObjectWriter {
 
   async #listClones(object: number): Promise<SnapSet> {
     return (await ignoreErrno('ENOENT', this.#data.listClones(this.#oid(object), UNLIMITED))) ?? { seq: 0n, clones: [] }
+  }
+
+  /**
+   * Returns the state, clean or dirty, of an existing object in the map of a snapshot or HEAD. The caller must submit its mark at once.
+   * @param seq sequence number of the snapshot context with which the object was last written
+   */
+  #stateIn(view: bigint, seq: bigint): number {
+    const previous = this.#context.currentSnapshots().findLast(each => each.id < view && !isBeingRemoved(each))
+    const isClean = this.header.features.has('fast-diff') && previous !== undefined && seq < previous.id
+    return isClean ? ObjectState.ExistsClean : ObjectState.Exists
   }
 
   #oid(object: number): string {

@@ -19,7 +19,6 @@ import { bindImageCtx } from '../core/image-ctx.js'
 import { mirroringOf } from '../core/mirroring.js'
 import { Settings } from '../core/settings.js'
 import { probeForStall, timeoutOf, track, waitFor, wasStalled } from '../core/wait.js'
-import { CleanMarks } from '../io/clean-marks.js'
 import { HeadMap } from '../io/head-map.js'
 import { ObjectQueue } from '../io/object-queue.js'
 import { dataPoolFor, ObjectWriter } from '../io/object-writer.js'
@@ -92,7 +91,6 @@ export class ExclusiveLock implements LocalOwner {
   readonly lease: Lease
   readonly watch: HeaderWatch
   readonly locks: OwnedLocks
-  readonly cleanMarks = new CleanMarks(() => this.lease.image.header)
   readonly modifyListeners = new Set<ModifyListener>()
   /**
    * Numbers of the modified data objects. An import assigns a set, so that it knows which objects to remove if it fails.
@@ -326,8 +324,8 @@ export class ExclusiveLock implements LocalOwner {
       mapOp: () => this.locks.objectMapOp(guarded),
       relockMap: options => this.locks.relockMap(this.#control, options)
     })
-    const { cleanMarks } = this
-    this.#context = { image, data, beforeSend, map, cleanMarks, queue: new ObjectQueue(), copiedUp: new Set() }
+    const currentSnapshots: WriteContext['currentSnapshots'] = () => this.lease.image.header.snapshots
+    this.#context = { image, data, beforeSend, map, currentSnapshots, queue: new ObjectQueue(), copiedUp: new Set() }
     return this.#context
   }
 

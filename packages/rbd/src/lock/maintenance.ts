@@ -23,7 +23,6 @@ import { imageError } from '../core/errors.js'
 import { checkOpFeatures, checkWritable, headerOid } from '../core/header.js'
 import { atHead, bindImageCtx, refreshImageCtx } from '../core/image-ctx.js'
 import { objectMapOid } from '../core/object-map.js'
-import { waitFor } from '../core/wait.js'
 import { ExclusiveLock } from './exclusive-lock.js'
 import { nameOf } from './managed-lock.js'
 import { ForwardedRequest } from './owner-requests.js'
@@ -135,6 +134,11 @@ export class Operation {
     return this.image.header
   }
 
+  /** Whether this client's writes, and the steps of its long operations, go on during the operation. */
+  get runsBesideWrites(): boolean {
+    return this.#guard?.blocksWrites === false
+  }
+
   /** Cookie of this client's watch on the header. */
   get watchCookie(): bigint | undefined {
     return this.#lock?.watch.cookie
@@ -166,13 +170,6 @@ export class Operation {
   #followLease(): void {
     const { rados, pool } = this.image
     this.image = { ...bindImageCtx(this.#lock!.lease.image, rados), pool, operation: this }
-  }
-
-  /** Re-reads the header if writes run beside this operation, and waits for the clean marks that rely on the old one. */
-  async drainCleanMarks(): Promise<void> {
-    if (this.#guard?.blocksWrites !== false) return
-    await this.refresh()
-    await waitFor(this.#lock!.cleanMarks.drain(), this.image, this.options)
   }
 
   /** Returns a writer for the image's data objects that uses the current header. Needs the lock. */

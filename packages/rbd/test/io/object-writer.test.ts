@@ -1,13 +1,12 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { Readable } from 'node:stream'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { rejection } from '@cephwire/testing/async'
+import { rejection, until } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { updateMap } from '../../src/cls/io.js'
 import * as cls from '../../src/cls/rbd.js'
 import { loadMapQuery, objectMapOid, ObjectState, stateOf } from '../../src/core/object-map.js'
-import { callOn } from '../../src/image.js'
 import { failOnce } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
+import type { RadosOpTrace } from '@cephwire/rados'
 import type { Image } from '@cephwire/rbd'
 
 const OBJECT = 4 * KiB
@@ -66,19 +65,35 @@ describe('the clean state of objects while a snapshot is removed', () => {
     expect(await stateInHead(image)).to.equal(ObjectState.ExistsClean)
   })
 
-  it('the removal of a snapshot corrects a clean mark that was in flight when it began', async () => {
-    const image = await createImage()
-    let removal: Promise<void> | undefined
-    const store = async (state: number): Promise<void> => {
-      expect(state).to.equal(ObjectState.ExistsClean)
-      removal = image.removeSnapshot('s')
-      await Promise.race([removal, sleep(100)])
-      await cls.addUpdates(f.pool.writeOp(objectMapOid(image.id)), updateMap(0, 1, state)).run()
+  it('the removal of a snapshot from a full pool corrects a clean mark that waits in the throttle behind a stuck write', async () => {
+    await (await createImage()).close()
+    const { rados, rbd } = await f.connect({ maxInflightOps: 1 })
+    const [image, data] = [await rbd.open('rbd/disk', { writable: true }), await rados.openPool('data')]
+    async function setFull(pool: string, isFull: boolean): Promise<void> {
+      const flags = new Set(['hashpspool', 'selfmanaged_snaps', ...(isFull ? (['full'] as const) : [])] as const)
+      f.cluster.state.osdmap.updatePool(pool, { flags })
+      await rados.listPools()
     }
-    await callOn(image as never, 'write', { modifies: true }, {}, ({ lock }) =>
-      lock!.cleanMarks.mark(cls.HEAD, 0n, store)
-    )
-    await removal
+    await setFull('data', true)
+    // The clean mark follows the reply to listClones().
+    let stuck: Promise<unknown> | undefined
+    let isListed = false
+    const onSubmit = (op: unknown): void => {
+      if ((op as RadosOpTrace).operation === 'listClones') queueMicrotask(() => void (stuck = data.writeFull('a', '')))
+    }
+    const onReply = (op: unknown): void => void (isListed ||= (op as RadosOpTrace).operation === 'listClones')
+    subscribe('tracing:ceph:rados:op:end', onSubmit)
+    subscribe('tracing:ceph:rados:op:asyncEnd', onReply)
+    const sparsified = image.sparsify()
+    await until('the clones are listed', () => isListed).finally(() => {
+      unsubscribe('tracing:ceph:rados:op:end', onSubmit)
+      unsubscribe('tracing:ceph:rados:op:asyncEnd', onReply)
+    })
+    await setFull('rbd', true)
+    await image.removeSnapshot('s')
+    await setFull('rbd', false)
+    await setFull('data', false)
+    await Promise.all([stuck, sparsified])
     expect(await stateInHead(image)).to.equal(ObjectState.Exists)
   })
 })
