@@ -68,7 +68,10 @@ export async function createSnapshot(
     throw imageError('EEXIST', pool, headerOid(id), `Snapshot ${name} already exists`)
   }
   const watched = { rados, pool, id, ownWatch: image.lock?.watch.cookie }
-  const taken = await whileQuiesced(watched, quiesce, options, assertQuiesced => {
+  // A handover aborts another client's request, but must not interrupt the hooks: librbd ignores an unquiesce that arrives
+  // while its hook runs, and then stays frozen for 10 s.
+  const quiesceOptions = image.isRemoteRequest === true ? { timeout: options.timeout } : options
+  const taken = await whileQuiesced(watched, quiesce, quiesceOptions, assertQuiesced => {
     const request = {
       type: 'SnapCreate',
       name,

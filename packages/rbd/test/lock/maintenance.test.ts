@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { encode, Errno } from '@cephwire/codec'
-import { s32, u64, versioned } from '@cephwire/codec/struct'
+import { byteString, s32, u64, versioned } from '@cephwire/codec/struct'
 import { systemClock } from '@cephwire/internal'
 import { RadosTimeoutError } from '@cephwire/rados'
 import { rejection, until } from '@cephwire/testing/async'
@@ -10,14 +10,15 @@ import { expect } from 'chai'
 import { updateMap } from '../../src/cls/io.js'
 import * as cls from '../../src/cls/rbd.js'
 import { loadMapQuery, objectMapOid, ObjectState, stateOf } from '../../src/core/object-map.js'
+import { NotifyOp } from '../../src/lock/watch-notify.js'
 import { failOnce } from '../support/failures.js'
 import { KiB, useFixture } from '../support/fixture.js'
-import type { Pool } from '@cephwire/rados'
+import type { Pool, Watch } from '@cephwire/rados'
 import type { BulkOptions, Image } from '@cephwire/rbd'
 
 const OBJECTS = 96
 const SIZE = OBJECTS * 4 * KiB
-const NOTIFY = { requestLock: 2, acquiredLock: 0, releasedLock: 1, complete: 5, resize: 7 }
+const NOTIFY = { requestLock: 2, acquiredLock: 0, complete: 5 }
 /** Result with which an owner asks for a request to be repeated: -ERESTART. */
 const RESTART = -85
 const RESPONSE = versioned({ v: 1, compat: 1 }, { result: s32 })
@@ -250,7 +251,7 @@ describe('maintenance operations on an image that is in use', () => {
         const op = event.payload.readUInt32LE(6)
         if (op === NOTIFY.complete) results.push(event.payload.readInt32LE(34))
         // This ends the owner's wait for its successor.
-        if (op === NOTIFY.releasedLock) notify(NOTIFY.acquiredLock, Buffer.alloc(16)).catch(() => undefined)
+        if (op === NotifyOp.ReleasedLock) notify(NOTIFY.acquiredLock, Buffer.alloc(16)).catch(() => undefined)
       }
     }
     listen().catch(() => undefined)
@@ -260,13 +261,41 @@ describe('maintenance operations on an image that is in use', () => {
     await rados.listPools()
     const writes = [owner.write('stuck')]
     await notify(NOTIFY.requestLock, Buffer.alloc(17))
-    await notify(NOTIFY.resize, encode(u64, BigInt(SIZE / 2)), Buffer.alloc(24), Buffer.of(1))
+    await notify(NotifyOp.Resize, encode(u64, BigInt(SIZE / 2)), Buffer.alloc(24), Buffer.of(1))
     writes.push(owner.write('last', { offset: SIZE - 4 }))
     f.cluster.state.osdmap.updatePool('data', { flags: new Set(['hashpspool'] as const) })
     await Promise.all(writes)
     await until('the owner has announced a result', () => Promise.resolve(results.length > 0))
     await owner.close()
     expect([results, (await f.rbd.open('rbd/disk')).size]).to.deep.equal([[RESTART], SIZE])
+  })
+
+  it('an owner that releases the lock during the quiesce for a forwarded snapshot unquiesces only after the hook has ended', async () => {
+    const { image, guest } = await createClone()
+    await guest.write('g')
+    const oid = `rbd_header.${image.id}`
+    const [observer, frozen] = [f.pool.watch(oid), f.pool.watch(oid)]
+    await Promise.all([observer.ready(), frozen.ready()])
+    const ops: number[] = []
+    async function serve(watch: Watch, handle: (op: number) => unknown): Promise<void> {
+      for await (const event of watch) if (event.kind === 'notify') await handle(event.payload.readUInt32LE(6))
+    }
+    let released: Promise<void> | undefined
+    let opsDuringHook: number[] = []
+    async function runHook(): Promise<void> {
+      released = guest.releaseExclusiveLock()
+      await until('the lock is released', () => ops.includes(NotifyOp.ReleasedLock))
+      opsDuringHook = [...ops]
+    }
+    serve(observer, op => ops.push(op)).catch(() => undefined)
+    serve(frozen, op => op === NotifyOp.Quiesce && runHook()).catch(() => undefined)
+
+    const snapshot = [encode(byteString, 's'), encode(cls.rawNamespace, cls.USER_NAMESPACE)]
+    await notifierOf(f.pool, oid)(NotifyOp.SnapCreate, ...snapshot, Buffer.alloc(24), encode(u64, 0n))
+    await until('the request has ended', () => ops.includes(NotifyOp.AsyncComplete))
+    await released
+    expect(opsDuringHook).to.include(NotifyOp.Quiesce).but.not.include(NotifyOp.Unquiesce)
+    expect([ops.includes(NotifyOp.Unquiesce), await image.listAllSnapshots()]).to.deep.equal([true, []])
   })
 
   it('a forwarded flatten() is finished by the client to which the owner hands the lock over', async () => {
