@@ -106,7 +106,7 @@ export class ForwardedRequest {
   /** Keys of all IDs under which the request has been sent. */
   readonly #sent = new Set<string>()
   #id: RequestId
-  /** The global_id of the current lock owner. */
+  /** The global_id of the owner that has replied to the last attempt. */
   #owner: bigint | undefined
   /** Whether an owner may have started an attempt whose result is unknown. */
   #mayHaveRun = false
@@ -141,7 +141,6 @@ export class ForwardedRequest {
   async send(owner: Locker): Promise<'done' | 'unsupported' | 'retry'> {
     if (this.#stopProbing === undefined || wasStalled(this.#image.rados, this.#options)) this.restartTimeout()
     this.#stopProbing ??= probeForStall(this.#image)
-    this.#owner = owner.client
     const result = (await this.#takeQueuedResult()) ?? (await this.#attempt(owner))
     if (result === undefined) return 'retry'
     if (result >= 0) return 'done'
@@ -167,6 +166,7 @@ export class ForwardedRequest {
     const limits = { signal, timeout, replyTimeout: NOTIFY_TIMEOUT_MS }
     const { replies, timedOut } = await this.#image.pool.notify(this.#watch.oid, message, limits)
     const reply = replies.find(({ payload }) => payload.length > 0)
+    this.#owner = reply?.client
     const ack = reply && resultOf(reply.payload)
     if (ack !== undefined && ack < 0) return ack
     const isAccepted = ack !== undefined
@@ -264,7 +264,7 @@ export class RequestServer {
   /** Keys of the accepted requests that have no result yet. */
   readonly #pending = new Set<string>()
   readonly #results = new Map<string, number>()
-  /** The newest request of each opcode, until its result is announced. As in librbd, requests of one kind run in order. */
+  /** The newest request of each opcode, with the announcement of its result. As in librbd, requests of one kind run in order. */
   readonly #newest = new Map<HeaderEvent['op'], Promise<void>>()
   /** Controller of the requests that have been accepted since the lock was last released. */
   #ownership = new AbortController()
