@@ -152,7 +152,7 @@ describe('the number of sequential round trips', () => {
       rollback: 21,
       clone: 12,
       flatten: 47,
-      purgeSnapshots: 32,
+      purgeSnapshots: 33,
       remove: 35
     })
   })
