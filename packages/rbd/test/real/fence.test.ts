@@ -64,11 +64,15 @@ for (const release of releasesUnderTest()) {
 
         const flags = ['--conditions=@cephwire/source', '--import', '@cephwire/tools/typescript']
         const args = [...flags, writerPath, cluster.conf, ...images.map(({ spec }) => spec)]
-        const child = (writer = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] }))
+        const child = (writer = spawn(process.execPath, args, { stdio: 'pipe' }))
+        const stderr = text(child.stderr)
         const exited = once(child, 'exit')
         const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
         const byName = async (): Promise<Record<Name, string>> => {
-          const values = JSON.parse((await lines.next()).value as string) as string[]
+          const line = await lines.next()
+          if (line.done === true)
+            throw new Error(`The writer has ended with ${(await exited).join(' ')}: ${await stderr}`)
+          const values = JSON.parse(line.value) as string[]
           return Object.fromEntries(names.map((name, i) => [name, values[i]])) as Record<Name, string>
         }
         const addrs = await byName()
