@@ -423,6 +423,18 @@ describe('MonClient with fake monitors', () => {
       expect(afterReply.hint).to.include('osd r')
     })
 
+    it('an osdmap update that overtakes an empty reply to getOsdMaps() proves its cap', async () => {
+      await open()
+      fake.answerPings()
+      const waiting = fake.client.waitForMap('osdmap', 2)
+      const fetched = fake.client.getOsdMaps(8, 9, { kind: 'maps' })
+      await settle()
+      await fake.receive(fullMapOf(2, 0))
+      await fake.receive(encodeMessage(MOSDMap, { ...NO_OSDMAPS, newestMap: 2 }))
+      await Promise.all([waiting, fetched])
+      expect(await timeoutOf(options => fake.client.waitForMap('osdmap', 9, options))).to.include({ reason: 'slow' })
+    })
+
     it('the second reply to two equal calls of getOsdMaps() proves no cap, although no call waits for it', async () => {
       await open()
       fake.answerPings()

@@ -266,26 +266,31 @@ export class Subscriptions {
     let watched = false
     for (const subscription of [...this.#shared.values()]) {
       const { feed, name, watchers } = subscription
-      const update = feed.type === message.type ? feed.read(message, name) : undefined
+      if (feed.type !== message.type) continue
+      const update = feed.read(message, name)
+      // An update that overtakes a reply is counted in its place. The reply is then the excess, even if it has no maps.
+      if (!isReply && (update !== undefined || message.type === MOSDMap.type)) this.#markServed(subscription)
       if (update === undefined) continue
       watched ||= watchers.size > 0
-      if (!isReply) this.#init.onUpdate?.(name)
-      this.offer(name, { message, ...update }, { isReply })
+      this.offer(name, { message, ...update })
     }
     return watched
   }
 
+  /** Records that the monitor serves a subscription, which shows that the client has its caps. */
+  #markServed(subscription: SharedSubscription): void {
+    subscription.hasOwnUpdate = true
+    for (const watcher of subscription.watchers) this.#awaitingReply.delete(watcher)
+    this.#init.onUpdate?.(subscription.name)
+  }
+
   /** Delivers an already decoded update to the shared subscription with the given name. */
-  offer(name: string, update: Update<unknown>, { isReply = false } = {}): void {
+  offer(name: string, update: Update<unknown>): void {
     const subscription = this.#shared.get(name)
     if (subscription === undefined) return
     if (subscription.showsReset(update)) {
       subscription.reset()
       this.#clusterWasReset(subscription)
-    }
-    if (!isReply) {
-      subscription.hasOwnUpdate = true
-      for (const watcher of subscription.watchers) this.#awaitingReply.delete(watcher)
     }
     subscription.deliver(update)
     if (name === 'mgrdigest') this.#stopDigestTimer()
