@@ -76,6 +76,19 @@ describe('compound ops and the output of writes', () => {
     expect(await f.stored('kept')).to.equal('data')
   })
 
+  it('a step that the function of mayFail() adds to the outer op is a TypeError, and is not executed', async () => {
+    const { pool } = await f.open()
+    const op = pool.writeOp('outer')
+    expect(() => op.mayFail(() => op.remove())).to.throw(TypeError, 'mayFail()')
+    const addToOuter = (optional: WriteOp): WriteOp => {
+      op.append('unwanted')
+      return optional
+    }
+    expect(() => op.mayFail(addToOuter)).to.throw(TypeError, 'mayFail()')
+    await op.append('data').run()
+    expect(await f.stored('outer')).to.equal('data')
+  })
+
   it('a step that is added to the argument of mayFail() after its function has returned is a TypeError', async () => {
     const { pool } = await f.open()
     let kept!: WriteOp
