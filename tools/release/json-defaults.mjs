@@ -15,7 +15,7 @@ const REPORT = 'api/commands.api.md'
 function prefixesOf(report) {
   const members = /^export interface KnownResults\b.*?^}/ms.exec(report)?.[0]
   if (members === undefined) throw new Error(`${REPORT} has no interface KnownResults`)
-  return [...members.matchAll(/^ {4}(?:readonly )?'?([^ '][^':]*)'?:/gm)].map(([, prefix]) => prefix)
+  return [...members.matchAll(/^ {4}(?:readonly )?'?([a-z][^':]*)'?:/gm)].map(([, prefix]) => prefix)
 }
 
 /**

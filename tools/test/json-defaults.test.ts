@@ -37,6 +37,11 @@ describe('the release check of the commands that default to JSON', () => {
     expect(problems(AUTH_LS, "    'auth ls': unknown;\n", { commands: 'minor' })).to.deep.equal([])
   })
 
+  it('the last line of a type that spans several lines is not taken for a command', () => {
+    const former = "    'auth ls': C extends {\n        readonly x: 1;\n    } ? AuthList : unknown;\n"
+    expect(problems(AUTH_LS, former, { commands: 'minor' })).to.deep.equal([])
+  })
+
   it('a changed default format does not hold up a release that leaves out commands', () => {
     expect(problems(AUTH_LS, '', { 'mon-client': 'patch' })).to.deep.equal([])
   })
