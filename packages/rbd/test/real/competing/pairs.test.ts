@@ -21,6 +21,9 @@ const SIZE = OBJECTS * OBJECT_BYTES
 const DELAYS_MS = [0, 1, 5]
 /** The snapshots that an image has at the start. */
 const SNAPSHOTS = ['monday', 'tuesday', 'wednesday', 'thursday', 'friday']
+/** The change that removes the snapshots `REMOVED`. */
+const REMOVAL = 'the removal of snapshots'
+const REMOVED = ['monday', 'wednesday', 'friday']
 
 function shuffled<T>(items: readonly T[], random: Random): T[] {
   const left = [...items]
@@ -68,9 +71,8 @@ const CHANGES: Record<string, (image: Image, model: Model) => Promise<void>> = {
   async 'the creation of snapshots'(image, model) {
     for (const name of ['saturday', 'sunday']) await model.createSnapshot(image, name)
   },
-  async 'the removal of snapshots'(image, model) {
-    for (const name of shuffled(['monday', 'wednesday', 'friday'], model.random))
-      await model.removeSnapshot(image, name)
+  async [REMOVAL](image, model) {
+    for (const name of shuffled(REMOVED, model.random)) await model.removeSnapshot(image, name)
   }
 }
 
@@ -81,6 +83,8 @@ interface Pair {
   /** A handle without delays, which is not writable. */
   readonly reader: Image
   readonly model: Model
+  /** The snapshots that exist throughout the change. */
+  readonly kept: readonly string[]
   /** Makes the change that the operation has to overlap. */
   readonly change: () => Promise<void>
 }
@@ -112,7 +116,9 @@ const OPERATIONS: Record<string, (pair: Pair) => Promise<void>> = {
     const repeat = async (from: string, to: string): Promise<void> => {
       while (!ended.signal.aborted) await expectDiff(pair, from, to)
     }
-    await settleAll([repeat('tuesday', 'thursday'), pair.change().finally(() => ended.abort())])
+    // A diff can race with a copy-up only if the older map is on a nearer OSD than the newer one, so several are taken.
+    const diffs = pair.kept.slice(1).map((to, i) => repeat(pair.kept[i]!, to))
+    await settleAll([...diffs, pair.change().finally(() => ended.abort())])
   }
 }
 
@@ -168,7 +174,8 @@ describeWithTestbed('A long operation beside a change', testbed => {
       // Another client forwards its change to the owner of the lock, or asks for the lock to write.
       const changer = random.below(2) === 0 ? image : other
       const reader = await testbed.rbd.open(spec)
-      await OPERATIONS[operation]!({ image, reader, model, change: () => CHANGES[change]!(changer, model) })
+      const kept = SNAPSHOTS.filter(name => change !== REMOVAL || !REMOVED.includes(name))
+      await OPERATIONS[operation]!({ image, reader, model, kept, change: () => CHANGES[change]!(changer, model) })
       await Promise.all([image.close(), other.close()])
       await model.createSnapshot(reader, 'last')
       await expectBackup(testbed, spec, model)
