@@ -108,7 +108,7 @@ export class ExclusiveLock implements LocalOwner {
   readonly #ioLock = new RwLock()
   /** Mutex that admits one operation, handover or close() at a time. It is acquired before `#ioLock`. */
   readonly #operations = new RwLock()
-  /** Controller that `close()` aborts, to cancel a lock acquisition that no caller is waiting for. */
+  /** Controller that `close()` aborts, to cancel a lock acquisition or a quiesce that no caller is waiting for. */
   readonly #closing = new AbortController()
   /** Controller that cancels the writes that wait for space in a full pool. */
   readonly #givenUp = new AbortController()
@@ -188,6 +188,11 @@ export class ExclusiveLock implements LocalOwner {
 
   get lockCookie(): string {
     return locking.cookieOf(this.watch.cookie)
+  }
+
+  /** Signal that is aborted when `close()` or `destroy()` begins. */
+  get closing(): AbortSignal {
+    return this.#closing.signal
   }
 
   async drainWrites(): Promise<boolean> {
@@ -675,8 +680,8 @@ export class ExclusiveLock implements LocalOwner {
       const closed = new RadosError(Errno.EBADF, this.lease.ref, 'The image handle is closed')
       let isReleased = false
       try {
-        await this.#server?.stop()
         this.#closing.abort(closed)
+        await this.#server?.stop()
         isReleased = await this.#whileBlocked({ timeout: 0 }, () => this.#unlock(options))
       } finally {
         this.lease.end(closed)

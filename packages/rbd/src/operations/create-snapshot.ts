@@ -69,8 +69,8 @@ export async function createSnapshot(
   }
   const watched = { rados, pool, id, ownWatch: image.lock?.watch.cookie }
   // A handover aborts another client's request, but must not interrupt the hooks: librbd ignores an unquiesce that arrives
-  // while its hook runs, and then stays frozen for 10 s.
-  const quiesceOptions = image.isRemoteRequest === true ? { timeout: options.timeout } : options
+  // while its hook runs, and then stays frozen for 10 s. close() does interrupt them, or it could time out with the lock held.
+  const quiesceOptions = image.isRemoteRequest === true ? { ...options, signal: image.lock?.closing } : options
   const taken = await whileQuiesced(watched, quiesce, quiesceOptions, assertQuiesced => {
     const request = {
       type: 'SnapCreate',

@@ -270,6 +270,17 @@ describe('maintenance operations on an image that is in use', () => {
     expect([results, (await f.rbd.open('rbd/disk')).size]).to.deep.equal([[RESTART], SIZE])
   })
 
+  /** Passes the opcode of each notification to `handle`, and acknowledges the notification afterwards. */
+  async function serve(watch: Watch, handle: (op: number) => unknown): Promise<void> {
+    for await (const event of watch) if (event.kind === 'notify') await handle(event.payload.readUInt32LE(6))
+  }
+
+  /** Asks the owner of the lock for a snapshot with a quiesce, as librbd does. */
+  async function forwardSnapshot(oid: string): Promise<void> {
+    const snapshot = [encode(byteString, 's'), encode(cls.rawNamespace, cls.USER_NAMESPACE)]
+    await notifierOf(f.pool, oid)(NotifyOp.SnapCreate, ...snapshot, Buffer.alloc(24), encode(u64, 0n))
+  }
+
   it('an owner that releases the lock during the quiesce for a forwarded snapshot unquiesces only after the hook has ended', async () => {
     const { image, guest } = await createClone()
     await guest.write('g')
@@ -277,9 +288,6 @@ describe('maintenance operations on an image that is in use', () => {
     const [observer, frozen] = [f.pool.watch(oid), f.pool.watch(oid)]
     await Promise.all([observer.ready(), frozen.ready()])
     const ops: number[] = []
-    async function serve(watch: Watch, handle: (op: number) => unknown): Promise<void> {
-      for await (const event of watch) if (event.kind === 'notify') await handle(event.payload.readUInt32LE(6))
-    }
     let released: Promise<void> | undefined
     let opsDuringHook: number[] = []
     async function runHook(): Promise<void> {
@@ -290,13 +298,37 @@ describe('maintenance operations on an image that is in use', () => {
     serve(observer, op => ops.push(op)).catch(() => undefined)
     serve(frozen, op => op === NotifyOp.Quiesce && runHook()).catch(() => undefined)
 
-    const snapshot = [encode(byteString, 's'), encode(cls.rawNamespace, cls.USER_NAMESPACE)]
-    await notifierOf(f.pool, oid)(NotifyOp.SnapCreate, ...snapshot, Buffer.alloc(24), encode(u64, 0n))
+    await forwardSnapshot(oid)
     await until('the request has ended', () => ops.includes(NotifyOp.AsyncComplete))
     await released
     expect(opsDuringHook).to.include(NotifyOp.Quiesce).but.not.include(NotifyOp.Unquiesce)
     expect([ops.includes(NotifyOp.Unquiesce), await image.listAllSnapshots()]).to.deep.equal([true, []])
   })
+
+  for (const end of ['close', 'destroy'] as const) {
+    it(`${end}() during the quiesce for a forwarded snapshot interrupts the quiesce, and releases the lock`, async () => {
+      const { image, guest } = await createClone()
+      await guest.write('g')
+      const oid = `rbd_header.${image.id}`
+      const [observer, frozen] = [f.pool.watch(oid), f.pool.watch(oid)]
+      await Promise.all([observer.ready(), frozen.ready()])
+      const ops: number[] = []
+      let endHook: (() => void) | undefined
+      const hook = new Promise<void>(resolve => (endHook = resolve))
+      serve(observer, op => ops.push(op)).catch(() => undefined)
+      serve(frozen, op => op === NotifyOp.Quiesce && hook).catch(() => undefined)
+      await forwardSnapshot(oid)
+      await until('the hook runs', () => ops.includes(NotifyOp.Quiesce))
+
+      const ended = guest[end]()
+      const quiescing = (): number[] => ops.filter(op => op === NotifyOp.Quiesce || op === NotifyOp.Unquiesce)
+      await until('the owner gives the quiesce up, or repeats it', () => quiescing().length > 1)
+      endHook!()
+      await ended
+      expect(quiescing()).to.deep.equal([NotifyOp.Quiesce, NotifyOp.Unquiesce])
+      expect([(await image.listLockers()).lockers, await image.listAllSnapshots()]).to.deep.equal([[], []])
+    })
+  }
 
   it('a forwarded flatten() is finished by the client to which the owner hands the lock over', async () => {
     const { image, guest } = await createClone()
