@@ -60,13 +60,13 @@ const mutants: readonly ImageMutant[] = [
   ),
   mutant(
     'the removal of a snapshot leaves its object map',
-    'operations/remove.ts',
+    'operations/delete-snapshot.ts',
     ['pool.remove(objectMapOid(header.id, id), options)', 'Promise.resolve()'],
     /no object is left/
   ),
   mutant(
     'the removal of a snapshot does not release its ID',
-    'operations/remove.ts',
+    'operations/delete-snapshot.ts',
     ['releaseSnapId(rados, image.data, id, options)', 'Promise.resolve()'],
     /no object is left/
   )

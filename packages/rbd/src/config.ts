@@ -20,7 +20,7 @@ import { askMonitors } from './operations/pools.js'
 import type { OpOptions, Pool, PoolRef, Rados } from '@cephwire/rados'
 import type { OptionName } from './core/option-table.js'
 import type { NewImageSpec } from './core/spec.js'
-import type { OpenImage } from './lock/maintenance.js'
+import type { OpenImage } from './lock/operation.js'
 
 /**
  * The level at which an option is set: a section of the monitors' configuration database (`'global'`, `'client'` or

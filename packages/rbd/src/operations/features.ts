@@ -4,7 +4,7 @@
   The feature bits are updated last, so an interrupted change can be retried.
 */
 import { forEachConcurrent, invalidValue } from '@cephwire/internal'
-import { ignoreErrno, countObjects } from '@cephwire/rados/internal'
+import { countObjects, ignoreErrno } from '@cephwire/rados/internal'
 import { setFeatures } from '../cls/admin.js'
 import { setFlags } from '../cls/io.js'
 import * as cls from '../cls/rbd.js'
@@ -15,7 +15,7 @@ import { assertHead, runMaintenance } from '../lock/maintenance.js'
 import { INVALID_MAP_FLAGS } from './object-map-scan.js'
 import type { OpOptions, Pool } from '@cephwire/rados'
 import type { Feature, Header } from '../core/header.js'
-import type { OpenImage, Operation } from '../lock/maintenance.js'
+import type { OpenImage, Operation } from '../lock/operation.js'
 
 /** Features that can be enabled and disabled on an existing image: RBD_FEATURES_MUTABLE. */
 const MUTABLE: readonly Feature[] = ['exclusive-lock', 'object-map', 'fast-diff', 'journaling']

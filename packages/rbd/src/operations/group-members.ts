@@ -13,7 +13,7 @@ import { generateId, lookUp } from '../core/directory.js'
 import { imageError } from '../core/errors.js'
 import { headerOid } from '../core/header.js'
 import { poolOf } from '../core/linked-images.js'
-import { notifyHeaderUpdate } from '../lock/maintenance.js'
+import { notifyHeaderUpdate } from '../lock/operation.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 
 export const GROUP_DIRECTORY = 'rbd_group_directory'

@@ -10,7 +10,7 @@ import { checkOverride } from '../core/settings.js'
 import { assertHead, runMaintenance } from '../lock/maintenance.js'
 import type { OpOptions } from '@cephwire/rados'
 import type { ImageCtx } from '../core/image-ctx.js'
-import type { OpenImage } from '../lock/maintenance.js'
+import type { OpenImage } from '../lock/operation.js'
 
 /**
  * Returns the value of a metadata key.

@@ -19,7 +19,7 @@ import {
 import { openImageCtx } from '../core/image-ctx.js'
 import { runMaintenance } from '../lock/maintenance.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
-import type { OpenImage } from '../lock/maintenance.js'
+import type { OpenImage } from '../lock/operation.js'
 
 /**
  * Renames an image within its pool and namespace, or completes a rename that was interrupted.

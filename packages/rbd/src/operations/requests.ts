@@ -17,7 +17,7 @@ import { renameImage } from './rename.js'
 import { resize } from './resize.js'
 import { sparsify } from './sparsify.js'
 import type { BulkOptions } from '../core/bulk.js'
-import type { OpenImage } from '../lock/maintenance.js'
+import type { OpenImage } from '../lock/operation.js'
 import type { OwnerRequest } from '../lock/owner-requests.js'
 
 /**

@@ -8,7 +8,7 @@ import { headerOid } from '../core/header.js'
 import { assertHead, runMaintenance } from '../lock/maintenance.js'
 import type { OptionKinds } from '@cephwire/internal'
 import type { BulkOptions } from '../core/bulk.js'
-import type { OpenImage } from '../lock/maintenance.js'
+import type { OpenImage } from '../lock/operation.js'
 
 /** Options of `Image#sparsify()`. */
 export interface SparsifyOptions extends BulkOptions {

@@ -6,10 +6,10 @@ import { DEFAULT_CONCURRENCY } from '../core/bulk.js'
 import { endOf } from '../core/extents.js'
 import { writeImage, zeroImage } from '../lock/image-writer.js'
 import { isZero } from './output.js'
-import type { OpOptions, Extent } from '@cephwire/rados'
+import type { Extent, OpOptions } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
 import type { WriteExtent } from '../io/object-writer.js'
-import type { WritableImage } from '../lock/maintenance.js'
+import type { WritableImage } from '../lock/operation.js'
 
 /** Options shared by imports and copies. */
 export interface SparseOptions {

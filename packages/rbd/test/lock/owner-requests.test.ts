@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { setImmediate } from 'node:timers/promises'
 import { expect } from 'chai'
 import { RequestServer } from '../../src/lock/owner-requests.js'
+import { Ownership } from '../../src/lock/ownership.js'
 import { NotifyOp } from '../../src/lock/watch-notify.js'
 
 /** A request to flatten, whose ID is all zeros. */
@@ -22,10 +23,11 @@ describe('RequestServer', () => {
         await acknowledged
       }
     })
-    server.accept(FLATTEN)
-    server.dropAccepted()
+    const ownership = new Ownership()
+    server.accept(FLATTEN, ownership)
+    ownership.abort()
     await setImmediate()
-    server.accept(FLATTEN)
+    server.accept(FLATTEN, new Ownership())
     watcher.abort()
     await setImmediate()
     expect(results).to.deep.equal([-85, 0])

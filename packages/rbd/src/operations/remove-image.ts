@@ -1,0 +1,104 @@
+/*
+  Removal of an image that is in the directory, by way of the trash          src/librbd/api/Image.cc
+*/
+import { TrashSource, TrashState } from '../cls/lifecycle.js'
+import * as cls from '../cls/rbd.js'
+import { findId, listedId, lookUp, notFoundError, removeIdObject } from '../core/directory.js'
+import { throwAfterCleanup } from '../core/errors.js'
+import { withFullTry } from '../core/full-pool.js'
+import { headerOid } from '../core/header.js'
+import { readSettings } from '../core/settings.js'
+import { formatSpec } from '../core/spec.js'
+import * as trash from '../core/trash-entries.js'
+import { assertNotInGroup, deleteImage, hasClonesError, prepareRemoval, withRemovalLock } from './delete-image.js'
+import { detachChild, removeTrashed } from './remove.js'
+import type { OpOptions, Pool, Rados } from '@cephwire/rados'
+import type { TrashEntry } from '../cls/lifecycle.js'
+import type { BulkOptions } from '../core/bulk.js'
+import type { NamedImage } from '../core/directory.js'
+
+/**
+ * Removes an image by name, or moves it to the trash if configured to do so. Completes an interrupted removal.
+ * @throws RadosError with ENOENT, ENOTEMPTY, EBUSY or EMLINK
+ */
+export async function removeImage(rados: Rados, directory: Pool, name: string, bulk: BulkOptions): Promise<void> {
+  const { pool } = withFullTry({ pool: directory })
+  const options = { signal: bulk.signal, timeout: bulk.timeout }
+  const id = await listedId(pool, name, options)
+  if (id !== undefined) {
+    // As in librbd, image-level overrides of these options are ignored.
+    const settings = await readSettings({ rados, pool }, options)
+    const image = { rados, pool, id, name }
+    if (!settings.isEnabled('rbd_move_to_trash_on_remove')) {
+      return removeImageById(image, bulk, { keepsParent: settings.isEnabled('rbd_move_parent_to_trash_on_remove') })
+    }
+    const until = Date.now() + settings.number('rbd_move_to_trash_on_remove_expire_seconds') * 1000
+    await moveToTrash(image, until, options)
+    return
+  }
+  for await (const [id, entry] of trash.trashEntries(pool, options)) {
+    if (entry.name !== name) continue
+    const image = { rados, pool, id, name }
+    if (entry.source === TrashSource.Removing && entry.state === TrashState.Restoring) {
+      await trash.restoreEntry(image, entry, options)
+      return removeImageById(image, bulk)
+    }
+    const isMoving = entry.state === TrashState.Moving
+    if (isMoving) await trash.finishMove(image, options)
+    const moved = isMoving ? { ...entry, state: TrashState.Normal } : entry
+    if (entry.source === TrashSource.Removing) return removeTrashed(image, moved, bulk)
+    if (isMoving) return
+  }
+  // An interrupted rename leaves an ID object behind, which blocks reuse of the name even after the image is gone.
+  const left = await findId(pool, name, options)
+  if (left !== undefined && (await lookUp(pool, headerOid(left), cls.getSnapContext(), options)) === undefined) {
+    return removeIdObject({ rados, pool, id: left, name }, options)
+  }
+  throw await notFoundError(pool, name, options)
+}
+
+/**
+ * Moves an image to the trash at a user's request. This is allowed even if the image has snapshots or watchers.
+ * @param until deferment end time in milliseconds since the epoch. Default: now
+ */
+export const moveToTrash = (image: NamedImage, until: number | undefined, options: OpOptions): Promise<TrashEntry> =>
+  withRemovalLock(image, options, async operation => {
+    if (operation !== undefined) await assertNotInGroup(operation)
+    return trash.moveEntry(image, { source: TrashSource.User, until }, { timeout: options.timeout })
+  })
+
+interface RemovalSettings {
+  /** Whether to move an image that still has clones to the trash, instead of failing. Default: false. */
+  readonly keepsParent?: boolean
+  /** Numbers of all data objects that may exist. Default: those in the object map, or else all. */
+  readonly objects?: ReadonlySet<number> | undefined
+}
+
+/** Removes an image that is in the directory, regardless of options such as `rbd_move_to_trash_on_remove`. */
+export function removeImageById(
+  given: NamedImage,
+  bulk: BulkOptions,
+  { keepsParent = false, objects }: RemovalSettings = {}
+): Promise<void> {
+  const image = withFullTry(given)
+  const options = { timeout: bulk.timeout }
+  return withRemovalLock(image, bulk, async operation => {
+    if (operation !== undefined && !(await prepareRemoval(operation, detachChild))) {
+      if (!keepsParent) throw hasClonesError(image)
+      await trash.moveEntry(image, { source: TrashSource.UserParent }, options)
+      return
+    }
+    // A full pool would refuse to create the trash, which is an empty object.
+    const forced = { ...image, pool: image.pool.with({ full: 'force' }) }
+    const entry = await trash.moveEntry(forced, { source: TrashSource.Removing }, options)
+    try {
+      // Check again: other clients could have opened the image before its name was removed.
+      await operation?.refresh()
+      if (operation !== undefined && !(await prepareRemoval(operation, detachChild))) throw hasClonesError(image)
+    } catch (error) {
+      const leftover = `The image is left in the trash: finish the removal with rbd rm ${formatSpec(image.pool.name, image.pool.namespace, image.name)}`
+      return throwAfterCleanup(error, trash.restoreEntry(image, entry, options), leftover)
+    }
+    await deleteImage(image, operation, detachChild, bulk, objects)
+  })
+}
