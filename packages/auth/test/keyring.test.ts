@@ -254,3 +254,18 @@ describe('parsers as callbacks', () => {
     expect([/key = (\S+)/.exec(TENTACLE)![1]!].map(parseKey)[0]!.typeName).to.equal('aes256k')
   })
 })
+
+describe('several keys of one entity in a keyring', () => {
+  it('Keyring.parse() takes a valid key that follows an invalid one, in the same section or in an appended one', () => {
+    for (const first of ['key = \n[client.admin]', 'key = [client.admin]', 'key = AQ==']) {
+      expect(Keyring.parse(`[client.admin]\n${first}\nkey = ${KEY}\n`).require(admin).toBase64()).to.equal(KEY)
+    }
+  })
+
+  it('Keyring.parse() throws for an invalid key that is the last of its entity, and names its line', () => {
+    const error = thrown(() =>
+      Keyring.parse(`[client.admin]\nkey = ${KEY}\nkey = AQ==\n[client.tester]\nkey = ${OTHER}\n`)
+    )
+    expect(error).to.be.instanceOf(KeyringError).and.to.include({ line: 3 })
+  })
+})
