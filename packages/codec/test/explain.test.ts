@@ -30,6 +30,15 @@ describe('explain()', () => {
     expect([offset, remaining]).to.deep.equal([6, fromHex('09000000 6263')])
   })
 
+  it('explain() returns the fields of a versioned struct that precede the cut', () => {
+    for (const strict of [false, true]) {
+      const { fields, error, remaining } = explain(codec, bytes.subarray(0, -1), { strict })
+      expect(fields.map(({ path }) => path.join('.'))).to.deep.equal(['id', 'point.x'])
+      expect(error).to.be.instanceOf(TruncatedError)
+      expect(remaining).to.deep.equal(fromHex('02'))
+    }
+  })
+
   it('explain() reports bytes after a complete value with a TrailingBytesError', () => {
     const { error, offset, remaining } = explain(u16, fromHex('0100 aabb'))
     expect(error).to.be.instanceOf(TrailingBytesError)

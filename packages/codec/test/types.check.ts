@@ -1,6 +1,7 @@
 /* Compile-time tests of the public types. This file is never executed. */
 import { CodecError, EntityType, Reader, Writer, decode, encode, entityAddrvecCodec } from '@cephwire/codec'
 import { packed } from '@cephwire/codec/packed'
+import { before, named, onlySince, since, u16, u8, versioned } from '@cephwire/codec/struct'
 import { createRandom } from '@cephwire/testing/random'
 import type {
   CephError,
@@ -73,3 +74,20 @@ EntityType.Osd satisfies EntityType
 new CodecError('x') satisfies CephError
 new CodecError('x').code satisfies `ERR_CEPH_${string}`
 createRandom(1).bytes(2) satisfies Uint8Array
+
+// The JSON of a named() field has the given name, also inside since(), onlySince() and before().
+const renamed = versioned(
+  { v: 2, compat: 1 },
+  {
+    format: named('encoding', u8),
+    a: named('one', since(2, u8)),
+    b: since(2, named('two', u8)),
+    c: onlySince(2, named('three', u8)),
+    d: before(2, u8, named('four', u16))
+  }
+)
+const renamedJson = renamed.json(renamed.zero)
+renamedJson satisfies { encoding: number; one: number; two: number; three?: number | undefined; four: number }
+renamedJson.three satisfies number | undefined
+// @ts-expect-error the JSON does not have the key of the field
+renamedJson.format satisfies number
