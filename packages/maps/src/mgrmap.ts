@@ -43,7 +43,7 @@ export function mgrOptionLevelName(level: number): string {
 /**
  * Codec for a set of manager module names or option values. Its size limit is far above the size in any real MgrMap.
  */
-const strings = set(byteString, { max: 4096, noun: 'strings' })
+const strings = set(byteString)
 
 /**
  * Wire type of a manager module's option: `MgrMap::ModuleOption` in src/mon/MgrMap.h. A map holds thousands of options.

@@ -18,7 +18,6 @@ import {
   immutable,
   jsonDecorator,
   sortedByKey,
-  toBytes,
   withOwnJson
 } from '@cephwire/codec/internal'
 import {
@@ -57,7 +56,6 @@ const monOfAddr = (name: string, addr: EntityAddr): MonInfo => ({
 
 /** Limit on the number of monitors in a monmap, far above that of any real cluster. */
 const monLimit = { max: 255, noun: 'monitors' }
-const MAX_NAME_BYTES = 255
 /** Minimum encoded size in bytes of an entity_inst_t: an entity_name_t and the shorter form of entity_addr_t. */
 const MIN_INST_BYTES = 28
 
@@ -188,8 +186,6 @@ export interface MonMap extends Value<typeof monMap> {}
 /** Rejects inconsistent monmaps that Ceph's decoder accepts but that later fail an assertion. */
 function checkMons({ mons, ranks }: MonMap, r: Reader): void {
   for (const [name, info] of mons) {
-    const nameBytes = toBytes(name).length
-    if (nameBytes === 0 || nameBytes > MAX_NAME_BYTES) r.fail(`Invalid monitor name of ${nameBytes} bytes`)
     if (info.name !== name)
       r.fail(`The monitor ${JSON.stringify(name)} has the inner name ${JSON.stringify(info.name)}`)
   }

@@ -5,7 +5,6 @@ import {
   decode,
   encode,
   fromHex,
-  LimitError,
   stringifyJson,
   toHex,
   Writer
@@ -266,9 +265,8 @@ describe('malformed mgrmaps', () => {
     })
   }
 
-  it('a MgrMap with more than 4096 enabled modules throws LimitError', () => {
-    expect(decode(mgrMapCodec, modulesOf(4096)).modules.size).to.equal(4096)
-    expect(() => decode(mgrMapCodec, modulesOf(4097))).to.throw(LimitError, '4097 strings')
+  it('a MgrMap with more than 4096 enabled modules decodes', () => {
+    expect(decode(mgrMapCodec, modulesOf(4097)).modules.size).to.equal(4097)
   })
 
   it('a MgrMap with 0xffffffff written at any offset either decodes or throws CodecError', () => {

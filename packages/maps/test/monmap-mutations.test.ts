@@ -120,10 +120,8 @@ describe('malformed monmaps', () => {
     expect(decode(monMapCodec, encoded({}, [mon('a'), mon('b')])).mons.size).to.equal(2)
   })
 
-  it('a monitor name that is empty or 256 bytes long is rejected', () => {
-    expect(read(encoded({}, [mon('')]))).to.throw(CodecError, 'name of 0 bytes')
-    expect(read(encoded({}, [mon('x'.repeat(256))]))).to.throw(CodecError, 'name of 256 bytes')
-    expect(read(encoded({}, [mon('é'.repeat(128))]))).to.throw(CodecError, 'name of 256 bytes')
+  it('a monitor name that is empty or 256 bytes long decodes', () => {
+    for (const name of ['', 'x'.repeat(256)]) expect(read(encoded({}, [mon(name)]))().ranks).to.deep.equal([name])
   })
 
   it('monitor names such as __proto__ are preserved, and formatMonMap() escapes control characters', () => {

@@ -26,18 +26,9 @@
   A CRUSH map has neither a version nor a length: it fills its whole bufferlist.
 */
 import { CephFeature, CodecError, encode, haveFeature } from '@cephwire/codec'
-import { sortedByNumber, withJson, readTail } from '@cephwire/codec/internal'
+import { compareBytes, sortedByNumber, withJson, readTail } from '@cephwire/codec/internal'
 import { byteString, map, record, s32, u32, u8 } from '@cephwire/codec/struct'
-import {
-  checkDevices,
-  checkFits,
-  CrushBucketAlg,
-  decodeSlot,
-  encodeSlot,
-  readS32,
-  readU32,
-  readWords
-} from './buckets.js'
+import { checkFits, CrushBucketAlg, decodeSlot, encodeSlot, readS32, readU32, readWords } from './buckets.js'
 import { crushMapToJson } from './json.js'
 import { DEFAULT_CHOOSE_ARGS, LEGACY_TUNABLES } from './map.js'
 import type { Codec, Decode, Encode, Features, Reader, Writer } from '@cephwire/codec'
@@ -118,26 +109,11 @@ const MIN_ARG_BYTES = 12
 /** Minimum encoded size in bytes of a pool's choose_args: key and count. */
 const MIN_MAP_BYTES = 12
 
-/**
- * Tolerance for a CRUSH weight-set that is shorter than its bucket, as happens if only the bucket grew. Ceph pads such
- * a weight-set when dumping it. The decoder rejects a bucket whose item count exceeds twice the weight count plus this
- * number.
- */
-const MAX_MISSING_WEIGHTS = 16
-
-function decodeWeights(r: Reader, bucket: CrushBucket | undefined): readonly number[] {
-  const weights = readWords(r, r.u32(), readU32)
-  const items = bucket?.items.length ?? 0
-  if (items > 2 * weights.length + MAX_MISSING_WEIGHTS)
-    r.fail(`${weights.length} weights for a bucket of ${items} items`)
-  return weights
-}
-
 function decodeArg(r: Reader, bucket: CrushBucket | undefined): CrushChooseArg {
   const positions = r.u32()
   checkFits(r, positions, 4)
   const weightSet: (readonly number[])[] = []
-  for (let i = 0; i < positions; i++) weightSet.push(decodeWeights(r, bucket))
+  for (let i = 0; i < positions; i++) weightSet.push(readWords(r, r.u32(), readU32))
   const size = r.u32()
   // On this input, Ceph's own decoder fails an assertion or reads past its bucket array.
   if (size > 0 && size !== bucket?.items.length) {
@@ -274,6 +250,15 @@ function decodeCounts(r: Reader): { maxBuckets: number; maxRules: number; maxDev
   }
 }
 
+/** Returns the values that the fields of the optional groups have in a map without them. */
+const absentGroups = (): Pick<CrushMap, 'tunables' | 'classMap' | 'className' | 'classBucket' | 'chooseArgs'> => ({
+  tunables: LEGACY_TUNABLES,
+  classMap: new Map(),
+  className: new Map(),
+  classBucket: new Map(),
+  chooseArgs: new Map()
+})
+
 function decodeGroups(r: Reader, required: CrushMap): { map: CrushMap; groups: number } {
   let map = required
   let groups = 0
@@ -286,9 +271,7 @@ const decodeCrushMap: Decode<CrushMap> = r => {
   const buckets = r.field('buckets', r => readSlots(r, maxBuckets, decodeSlot))
   const rules = r.field('rules', r => readSlots(r, maxRules, decodeRuleSlot))
   const types = r.field('type_map', decodeNames)
-  for (const type of types.names.keys()) if (type < 0) r.fail(`Negative bucket type ${type} in type_map`)
   const items = r.field('name_map', decodeNames)
-  checkDevices(r, items.names.keys())
   const ruleNames = r.field('rule_name_map', decodeNames)
   const { map, groups } = decodeGroups(r, {
     buckets,
@@ -297,11 +280,7 @@ const decodeCrushMap: Decode<CrushMap> = r => {
     typeMap: types.names,
     nameMap: items.names,
     ruleNameMap: ruleNames.names,
-    tunables: LEGACY_TUNABLES,
-    classMap: new Map(),
-    className: new Map(),
-    classBucket: new Map(),
-    chooseArgs: new Map()
+    ...absentGroups()
   })
   const wideNames: readonly (readonly [CrushNames, boolean])[] = [
     ['typeMap', types.wide],
@@ -322,8 +301,18 @@ const groupLimits: readonly (readonly [Features, number])[] = [
   [CephFeature.CRUSH_MSR, GroupCount.BeforeMsr]
 ]
 
-function groupsFor({ tunables, encoding }: CrushMap, features: Features): number {
-  const groups = encoding?.groups ?? (tunables.msrDescents === undefined ? GroupCount.BeforeMsr : GroupCount.Msr)
+/** Returns whether a map sets no field beyond its first `groups` groups. */
+function fitsGroups(map: CrushMap, groups: number): boolean {
+  if (groups < GroupCount.Msr && map.tunables.msrDescents !== undefined) return false
+  return optionalGroups
+    .slice(groups, GroupCount.BeforeMsr)
+    .every(group => compareBytes(encode(group, map), encode(group, { ...map, ...absentGroups() })) === 0)
+}
+
+function groupsFor(map: CrushMap, features: Features): number {
+  const { tunables, encoding } = map
+  const newest = tunables.msrDescents === undefined ? GroupCount.BeforeMsr : GroupCount.Msr
+  const groups = encoding !== undefined && fitsGroups(map, encoding.groups) ? encoding.groups : newest
   const limit = groupLimits.find(([mask]) => !haveFeature(features, mask))?.[1] ?? groups
   return Math.min(groups, limit)
 }

@@ -1,6 +1,7 @@
 /*
   The output of `ceph osd crush dump -f json`      src/crush/CrushWrapper.cc, dump()
 */
+import { LimitError } from '@cephwire/codec'
 import { CrushBucketAlg, crushBucketAlgName, crushItemWeights } from './buckets.js'
 import { countDevices, CrushRuleOp, DEFAULT_MSR_TUNABLE, hasMsrTunables, isMsrRule, LEGACY_TUNABLES } from './map.js'
 import { Release } from '../releases.js'
@@ -287,8 +288,14 @@ function tunablesToJson(map: CrushMap, squid: boolean): CrushTunablesJson {
 /** Converts a 16.16 fixed-point weight to a single-precision float, as Ceph does. */
 const asFloat = (weight: number): number => Math.fround(weight) / 0x10000
 
+/** Number of weights by which the JSON may pad a weight-set beyond twice its length. Padding takes memory that the input does not. */
+const MAX_MISSING_WEIGHTS = 16
+
 /** Pads or truncates a weight-set to one weight per bucket item, like Ceph's `update_choose_args()`. */
 function resizeWeights(weights: readonly number[], size: number): number[] {
+  if (size > 2 * weights.length + MAX_MISSING_WEIGHTS) {
+    throw new LimitError(`Cannot print ${weights.length} weights for a bucket of ${size} items`)
+  }
   return Array.from({ length: size }, (_, i) => weights[i] ?? 0)
 }
 
@@ -318,9 +325,15 @@ function chooseArgsToJson({ chooseArgs, buckets }: CrushMap): CrushMapJson['choo
   return Object.fromEntries(pools.map(([pool, args]) => [String(pool), argsJson(args, buckets)]))
 }
 
+/** Maximum number of devices in the JSON, which has an entry for each id up to the highest. */
+const MAX_DEVICES = 262_144
+
 function devicesJson(map: CrushMap): CrushDeviceJson[] {
   const { nameMap, classMap, className } = map
-  return Array.from({ length: countDevices(map) }, (_, id) => {
+  const length = countDevices(map)
+  if (length > MAX_DEVICES)
+    throw new LimitError(`The device ${length - 1} is over the limit of ${MAX_DEVICES} devices in JSON`)
+  return Array.from({ length }, (_, id) => {
     const deviceClass = className.get(classMap.get(id) ?? NaN)
     return {
       id,
@@ -367,6 +380,7 @@ function releaseOf({ tunables, rules }: CrushMap): number {
  * order. Implements `CrushWrapper::dump()`.
  *
  * @param release Number of the release whose format to use, such as 16 for Pacific. Default: inferred from the map.
+ * @throws LimitError for a device id above 262,143, or a weight-set that lacks most of its weights
  */
 export function crushMapToJson(map: CrushMap, release: number = releaseOf(map)): CrushMapJson {
   return {

@@ -18,7 +18,7 @@ import { compatSetCodec } from './compat-set.js'
 import { mdsInfoCodec } from './mds-info.js'
 import { mdsMapCodec } from './mdsmap.js'
 import type { Utime } from '@cephwire/codec'
-import type { Json, CountLimit, Value, WireType } from '@cephwire/codec/struct'
+import type { Json, Value, WireType } from '@cephwire/codec/struct'
 import type { MdsMapJson } from './mdsmap.js'
 
 const clusterInfoCodec = struct(
@@ -100,10 +100,9 @@ export const filesystemCodec: WireType<Filesystem, FilesystemJson> = withOwnJson
 function byId<T, J>(
   item: WireType<T, J>,
   idOf: (item: T) => number,
-  duplicateMessage: (id: number) => string,
-  limit?: CountLimit
+  duplicateMessage: (id: number) => string
 ): WireType<ReadonlyMap<number, T>, readonly J[]> {
-  const items = list(item, limit)
+  const items = list(item)
   const sorted = (byId: ReadonlyMap<number, T>): readonly T[] => [...sortedByNumber(byId).values()]
   return {
     decode(r) {
@@ -147,8 +146,7 @@ const fsMap = struct(
     filesystems: byId(
       filesystemCodec,
       ({ fscid }) => fscid,
-      fscid => `Two file systems with the id ${fscid}`,
-      { max: 1024, noun: 'file systems' }
+      fscid => `Two file systems with the id ${fscid}`
     ),
     /** Id of the file system that each MDS serves, keyed by global_id; -1 for a standby. */
     mdsRoles: map(u64, s32),

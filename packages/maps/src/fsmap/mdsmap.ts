@@ -239,6 +239,13 @@ function fullEv(map: MdsMap): number {
   return map.balRankMask === undefined ? 16 : 17
 }
 
+/** Returns whether the extended version that an MDSMap was decoded from has all the fields that are set. */
+function fitsEncoding(map: MdsMap, { ev = NO_EV }: MdsMapEncoding, features: Features): boolean {
+  // Before the field existed, decoding derives it from the epoch.
+  const fields = map.enabled === map.epoch > 1 ? { ...map, enabled: false } : map
+  return extendedTable.lostField(fields, features, ev, fullEv(map)) === undefined
+}
+
 /**
  * Selects the struct_v and extended version with which to encode an MDSMap for a peer. A decoded map keeps its versions
  * if they match the peer's features.
@@ -246,7 +253,7 @@ function fullEv(map: MdsMap): number {
 function encodingFor(map: MdsMap, features: Features): MdsMapEncoding {
   const { encoding } = map
   if (haveFeature(features, CephFeature.MDSENC)) {
-    const isCurrent = encoding !== undefined && encoding.structV >= LEN_V
+    const isCurrent = encoding !== undefined && encoding.structV >= LEN_V && fitsEncoding(map, encoding, features)
     return isCurrent ? encoding : { structV: STRUCT_V, ev: fullEv(map), tail: NO_TAIL }
   }
   const [structV, ev] = haveFeature(features, CephFeature.PGID64) ? [3, 5] : [2, undefined]

@@ -58,7 +58,7 @@ const digest = struct(
     /** Intervals of purged snapshot ids, keyed by pool id. */
     purgedSnaps: map(s64, list(snapInterval)),
     /** OSD statistics summed per device class, keyed by class name. */
-    osdSumByClass: map(byteString, osdStatCodec, { max: 255, noun: 'device classes' }),
+    osdSumByClass: map(byteString, osdStatCodec),
     /** Unavailable PGs, keyed by pool id. Undefined before struct_v 5 (Tentacle). */
     poolPgUnavailableMap: onlySince(5, map(u64, list(pgIdCodec)))
   }

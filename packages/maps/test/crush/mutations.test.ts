@@ -134,8 +134,8 @@ describe('malformed CRUSH maps', () => {
     }
   })
 
-  it('a CRUSH bucket of type 0 is rejected', () => {
-    expect(read(patched(At.type, [0, 0]))).to.throw(CodecError, 'type 0')
+  it('a CRUSH bucket of type 0 decodes, since monitors accept it', () => {
+    expect(read(patched(At.type, [0, 0]))().buckets[0]).to.include({ type: 0 })
   })
 
   it('a CRUSH bucket whose item count exceeds the input is rejected', () => {
@@ -144,10 +144,12 @@ describe('malformed CRUSH maps', () => {
     }
   })
 
-  it('a CRUSH map with an excessive device id in a bucket or name map throws LimitError', () => {
+  it('a CRUSH map with a huge device id in a bucket or name map decodes, and only its JSON throws LimitError', () => {
     for (const device of [0x7fffffff, 0x7ffffffe, 262_144]) {
-      expect(read(patched(At.item, u32(device))), String(device)).to.throw(LimitError, `The device ${device}`)
-      expect(read(encoded({ nameMap: new Map([[device, 'x']]) }))).to.throw(LimitError, `The device ${device}`)
+      for (const bytes of [patched(At.item, u32(device)), encoded({ nameMap: new Map([[device, 'x']]) })]) {
+        const decoded = read(bytes)()
+        expect(() => crushMapToJson(decoded)).to.throw(LimitError, `The device ${device}`)
+      }
     }
     expect(crushMapToJson(read(patched(At.item, u32(262_143)))()).devices).to.have.lengthOf(262_144)
   })
@@ -162,8 +164,8 @@ describe('malformed CRUSH maps', () => {
     }
   })
 
-  it('a CRUSH map with a negative type id or a duplicate name map key is rejected', () => {
-    expect(read(encoded({ typeMap: new Map([[-1, 'x']]) }))).to.throw(CodecError, 'Negative bucket type -1')
+  it('a CRUSH map with a negative type id decodes, and one with a duplicate name map key is rejected', () => {
+    expect(read(encoded({ typeMap: new Map([[-1, 'x']]) }))().typeMap.get(-1)).to.equal('x')
     const twice = fromHex('00000100 00000000 00000000 00000000 02000000 01000000 01000000 61 01000000 01000000 62')
     expect(read(twice)).to.throw(CodecError, 'Two names for 1')
   })
@@ -189,13 +191,14 @@ describe('malformed CRUSH maps', () => {
     ).to.deep.equal([1, 2, 3])
   })
 
-  it('a CRUSH weight-set with far fewer weights than its bucket has items is rejected', () => {
+  it('a CRUSH weight-set with far fewer weights than its bucket has items decodes, and only its JSON throws LimitError', () => {
     const bucket = { id: -3, type: 1, hash: 0, weight: 0, items: Array.from({ length: 20 }, (_, i) => i) }
-    const uniform: CrushBucket = { ...bucket, alg: CrushBucketAlg.Uniform, itemWeight: 1 }
-    const buckets = map.buckets.map(each => (each?.id === -3 ? uniform : each))
+    const straw2: CrushBucket = { ...bucket, alg: CrushBucketAlg.Straw2, itemWeights: bucket.items }
+    const buckets = map.buckets.map(each => (each?.id === -3 ? straw2 : each))
     const withWeights = (...weights: number[]): Uint8Array =>
       encoded({ buckets, chooseArgs: new Map([[-1n, new Map([[-3, { weightSet: [weights], ids: [] }]])]]) })
-    expect(read(withWeights(1))).to.throw(CodecError, '1 weights for a bucket of 20 items')
+    const short = read(withWeights(1))()
+    expect(() => crushMapToJson(short)).to.throw(LimitError, '1 weights for a bucket of 20 items')
     expect(read(withWeights(1, 2))().chooseArgs.get(-1n)?.get(-3)?.weightSet).to.deep.equal([[1, 2]])
   })
 

@@ -4,7 +4,6 @@ import {
   decode,
   encode,
   IncompatibleVersionError,
-  LimitError,
   stringifyJson,
   toHex
 } from '@cephwire/codec'
@@ -110,15 +109,14 @@ describe('fsMapCodec', () => {
     expect(() => decode(fsMapCodec, bytes)).to.throw(CodecError, 'Two file systems with the id 1')
   })
 
-  it('fsMapCodec throws LimitError for more than 1024 file systems', () => {
+  it('fsMapCodec decodes more than 1024 file systems', () => {
     const first = pacific.filesystems.get(1)!
     const many = (count: number): Uint8Array =>
       encode(fsMapCodec, {
         ...pacific,
         filesystems: new Map(Array.from({ length: count }, (_, fscid) => [fscid, { ...first, fscid }] as const))
       })
-    expect(decode(fsMapCodec, many(1024)).filesystems.size).to.equal(1024)
-    expect(() => decode(fsMapCodec, many(1025))).to.throw(LimitError, '1025 file systems')
+    expect(decode(fsMapCodec, many(1025)).filesystems.size).to.equal(1025)
   })
 
   it('file system names such as __proto__ and control characters are preserved in an FSMap', () => {

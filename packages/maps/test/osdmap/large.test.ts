@@ -105,9 +105,9 @@ describe('pools of 256 KiB', () => {
 describe('osdmaps of 256 KiB', () => {
   itReads('osdmap', { ...osdMapCodec, decode: r => decodeOsdMap(r.rest(), { verifyCrc: false }) }, maps)
 
-  it('an osdmap with too many erasure code profiles throws LimitError', () => {
+  it('an osdmap full of erasure code profiles decodes', () => {
     const erasureCodeProfiles = entries(14, i => [`p${i}`, new Map<string, string>()])
-    expect(() => decodeOsdMap(full({ erasureCodeProfiles }))).to.throw(LimitError, 'erasure code profiles')
+    expect(decodeOsdMap(full({ erasureCodeProfiles })).erasureCodeProfiles.size).to.equal(erasureCodeProfiles.size)
   })
 })
 
@@ -118,8 +118,9 @@ describe('incrementals of 256 KiB', () => {
     incs
   )
 
-  it('an incremental with too many erasure code profiles throws LimitError', () => {
+  it('an incremental full of erasure code profiles decodes', () => {
     const newErasureCodeProfiles = entries(14, i => [`p${i}`, new Map<string, string>()])
-    expect(() => decodeOsdMapIncremental(inc({ newErasureCodeProfiles }))).to.throw(LimitError, 'erasure code profiles')
+    const decoded = decodeOsdMapIncremental(inc({ newErasureCodeProfiles }))
+    expect(decoded.newErasureCodeProfiles.size).to.equal(newErasureCodeProfiles.size)
   })
 })

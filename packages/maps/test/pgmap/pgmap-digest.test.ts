@@ -5,7 +5,6 @@ import {
   decode,
   encode,
   fromHex,
-  LimitError,
   stringifyJson,
   toHex
 } from '@cephwire/codec'
@@ -82,12 +81,11 @@ describe('pgMapDigestCodec', () => {
     expect(() => decode(pgMapDigestCodec, old)).to.throw(CodecError, '(Nautilus)')
   })
 
-  it('pgMapDigestCodec rejects a duplicate device class, and more than 255 classes', () => {
+  it('pgMapDigestCodec rejects a duplicate device class, and decodes more than 255 classes', () => {
     const of = (names: readonly string[]): Uint8Array =>
       encode(pgMapDigestCodec, { ...tentacle, osdSumByClass: new Map(names.map(name => [name, tentacle.osdSum])) })
     const names = Array.from({ length: 256 }, (_, i) => `class${i}`)
-    expect(decode(pgMapDigestCodec, of(names.slice(1))).osdSumByClass.size).to.equal(255)
-    expect(() => decode(pgMapDigestCodec, of(names))).to.throw(LimitError, '256 device classes')
+    expect(decode(pgMapDigestCodec, of(names)).osdSumByClass.size).to.equal(256)
     const twice = fromHex(toHex(of(['hdd', 'ssd'])).replace(toHex(Buffer.from('ssd')), toHex(Buffer.from('hdd'))))
     expect(() => decode(pgMapDigestCodec, twice)).to.throw(CodecError, 'Duplicate key "hdd" among the device classes')
   })

@@ -180,9 +180,14 @@ describe('pgPoolCodec', () => {
     expect(encode(pgPoolCodec, pool, since('SERVER_LUMINOUS'))[0]).to.equal(26)
   })
 
-  it('pgPoolCodec rejects an excessive hit set count and an option of unknown type', () => {
-    const many = encode(pgPoolCodec, { ...full, hitSetCount: 65_537 })
-    expect(() => decode(pgPoolCodec, many)).to.throw(LimitError, '65537 hit sets')
+  it('pgPoolCodec decodes any hit set count, and only the JSON of a huge one throws LimitError', () => {
+    const withCount = (hitSetCount: number) => decode(pgPoolCodec, encode(pgPoolCodec, { ...full, hitSetCount }))
+    expect(pgPoolToJson(withCount(86_400)).grade_table).to.have.lengthOf(86_400)
+    const huge = withCount(0x7fffffff)
+    expect(() => pgPoolToJson(huge)).to.throw(LimitError, '2147483647 hit sets')
+  })
+
+  it('pgPoolCodec rejects an option of unknown type', () => {
     const text = toHex(
       encode(pgPoolCodec, createPgPool({ opts: { values: new Map([[6, { type: 'int', value: 9n }]]) } }))
     )
