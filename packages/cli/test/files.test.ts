@@ -35,7 +35,7 @@ describe('input from stdin', () => {
 async function shown(args: readonly string[], isTTY: boolean, output: string, named?: string): Promise<string> {
   const io = fakeIo({ isTTY })
   const sink = await openSink(parseFlags(args), io)
-  await sink.put(Buffer.from(output), named)
+  await sink.put({ output: Buffer.from(output), errno: 0 }, named)
   await sink.close()
   return io.stdout.text()
 }

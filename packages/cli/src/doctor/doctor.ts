@@ -50,7 +50,11 @@ export async function doctorCommand(line: CommandLine, io: Io): Promise<number> 
   try {
     const colour = flags.outFile === undefined && wantsColour(io.stdout, io.env)
     if (format === 'plain' && colour) await write(io.stdout, formatReport(checks, { colour }))
-    else await sink.put(new TextEncoder().encode(format === 'plain' ? formatReport(checks, { colour: false }) : json()))
+    else
+      await sink.put({
+        output: Buffer.from(format === 'plain' ? formatReport(checks, { colour: false }) : json()),
+        errno: 0
+      })
   } finally {
     await sink.close()
   }

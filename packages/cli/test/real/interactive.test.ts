@@ -45,18 +45,23 @@ for (const release of releasesUnderTest()) {
       'continues after a failed command': 'config-key get none\nfsid\nquit\nosd nonsense\nfsid\n',
       'rejects tell': 'tell mon.a version\n'
     }
+    /** The exit codes that differ from that of `ceph`, which is always 0. */
+    const exitCodes: Record<string, number> = { 'continues after a failed command': 22, 'rejects tell': 22 }
     for (const [title, text] of Object.entries(inputs)) {
       for (const flags of [[], ['-f', 'json']]) {
         it(`interactive mode ${title}, like ${['ceph', ...flags].join(' ')}`, async () => {
           const input = Buffer.from(text)
-          expect(await ours([...client(), ...flags], input)).to.deep.equal(await theirs(flags, input))
+          expect(await ours([...client(), ...flags], input)).to.deep.equal({
+            ...(await theirs(flags, input)),
+            exitCode: exitCodes[title] ?? 0
+          })
         })
       }
     }
 
     it('interactive mode continues after an unterminated quote, whereas ceph exits', async () => {
       const { exitCode, stdout, lastLine } = await ours(client(), Buffer.from('"x\nfsid\n'))
-      expect({ exitCode, stdout }).to.deep.equal({ exitCode: 0, stdout: `${cluster.fsid}\n\n` })
+      expect({ exitCode, stdout }).to.deep.equal({ exitCode: 2, stdout: `${cluster.fsid}\n\n` })
       expect(lastLine).to.equal('cephwire: error: unterminated " quote')
     })
 

@@ -25,6 +25,12 @@ export const differences = {
   lines: {
     text: 'In interactive mode, `-f`, `-s` and `--format` apply to their line, and other flags such as `-n` and `-o` are errors; `ceph` ignores them all.'
   },
+  untouched: {
+    text: 'A command that fails without output leaves its `-o` file as it was; `ceph` empties the file before it sends the command.'
+  },
+  failedLine: {
+    text: 'With commands on stdin, the exit code is that of the last line that failed, unless stdin is a terminal; `ceph` exits with 0.'
+  },
   traceback: { text: 'An invalid command with `-o` is reported normally; `ceph` crashes with a traceback.' }
 } as const satisfies Readonly<Record<string, Difference>>
 export type DifferenceName = keyof typeof differences

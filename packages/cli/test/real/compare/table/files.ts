@@ -10,7 +10,7 @@ export const files: Group = {
     { words: 'fsid -o {dir}', differs: { file: ['stderr'] } },
     { words: 'fsid -o {dir}/nosuch/file', differs: { file: ['stderr'] } },
     { words: 'fsid -i {dir}/nosuch -o {out}', differs: { file: ['stderr'] } },
-    { words: 'nonsense -o {out}', differs: { traceback: ['stderr', 'advice', 'exitCode'] } },
+    { words: 'nonsense -o {out}', differs: { traceback: ['stderr', 'advice', 'exitCode'], untouched: ['file'] } },
     { words: ['fsid', '-o', ''] },
     { words: ['fsid', '-i', ''] },
     'fsid -f json -o {out}',

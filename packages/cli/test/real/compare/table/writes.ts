@@ -54,7 +54,7 @@ const config: Group = {
     'config-key get {x}/file -o - -f json',
     { words: ['config-key', 'set', '{x}/empty', ''] },
     { words: ['config-key', 'set', '{x}/words', 'naïve'] },
-    'config-key get {x}/none -o {out}',
+    { words: 'config-key get {x}/none -o {out}', differs: { untouched: ['file'] } },
     'config-key rm {x}/text'
   ]
 }
