@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { parseEntityAddr } from '@cephwire/codec'
 import { connect } from '@cephwire/messenger'
-import { Keyring, TicketStore, authenticateLegacy, cephx, parseAuthEntity } from '@cephwire/auth'
+import { Keyring, TicketStore, cephx, parseAuthEntity } from '@cephwire/auth'
 
 const [address = 'v2:127.0.0.1:3300/0', file = '/etc/ceph/ceph.client.admin.keyring'] = process.argv.slice(2)
 const entity = parseAuthEntity('client.admin')
@@ -9,10 +9,6 @@ const key = Keyring.parse(readFileSync(file), { file }).require(entity)
 const tickets = new TicketStore() // reuse it, so that the next connection reclaims the same global_id
 
 const authenticator = cephx({ entity, key, tickets })
-let isAuthenticated = false
-const con = await connect({ addr: parseEntityAddr(address), authenticator, authenticated: () => isAuthenticated })
-// On a v1: address, a monitor authenticates its clients after the handshake. Until then, its messages must be small.
-if (con.protocol === 'msgr1') await authenticateLegacy(con, authenticator)
-isAuthenticated = true
+const con = await connect({ addr: parseEntityAddr(address), authenticator })
 console.log(`client.${tickets.globalId}`, tickets.services())
 await con.close()

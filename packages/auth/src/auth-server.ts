@@ -2,9 +2,10 @@
   The monitor side of authentication     src/mon/Monitor.cc, handle_auth_request; src/mon/AuthMonitor.cc, prep_auth
 
   msgr2, frames:    begin, then more until done or rejected; afterwards message(protocol 2) renews tickets
-  msgr1, messages:  message(protocol 0), then message(protocol 2) until finished; afterwards the latter renews tickets
+  msgr1, messages:  authenticate, that is message(protocol 0), then message(protocol 2) until finished; afterwards the latter renews tickets
 */
 import { CephFeature, CodecError, Errno, Reader, haveFeature } from '@cephwire/codec'
+import { decodeFront, encodeMessage, MAuth, MAuthReply } from '@cephwire/messages'
 import { ConMode } from '@cephwire/messenger'
 import { checkOptions, requireOptions } from '@cephwire/internal'
 import { authHelloCodec, authRequestCodec } from './auth-request.js'
@@ -13,9 +14,10 @@ import { KeyServer } from './cephx/key-server.js'
 import { AuthMethod, AuthMode } from './constants.js'
 import { CryptoKey } from './crypto-key.js'
 import { systemRandom } from './crypto.js'
+import { AuthError } from './errors.js'
 import { CONNECTION_SECRET_BYTES, hiddenSecrets } from './secrets.js'
 import type { AuthEntity, Features } from '@cephwire/codec'
-import type { Clock } from '@cephwire/messenger'
+import type { AuthConnection, Clock } from '@cephwire/messenger'
 import type { AuthBegin, AuthStep, ServerAuthenticator } from '@cephwire/messenger/accept'
 import type { CephxHandlerInit, GlobalIdStatus, HandlerReply } from './cephx/handler.js'
 import type { ServerEntity } from './cephx/service-tickets.js'
@@ -227,6 +229,29 @@ export class AuthSession implements ServerAuthenticator {
         return { kind: 'done', globalId: this.#globalId, conMode: this.#conMode, payload, secrets }
       }
     }
+  }
+
+  /**
+   * Answers MAuth messages until the client is authenticated or refused, and drops other messages. `accept()` calls it on msgr1.
+   *
+   * @returns the client's global_id, or the negative errno of the refusal
+   * @throws CodecError for a malformed MAuth; AuthError or the connection's error if the connection ends first
+   */
+  async authenticate(connection: AuthConnection): Promise<{ readonly globalId: bigint } | { readonly result: number }> {
+    const { features } = connection.peer
+    for await (const message of connection) {
+      if (message.type !== MAuth.type) continue
+      const request = decodeFront(MAuth, message)
+      const { protocol, result, globalId, payload } = this.message({
+        protocol: request.protocol,
+        payload: request.authPayload,
+        features
+      })
+      connection.send(encodeMessage(MAuthReply, { protocol, result, globalId, resultBl: payload, resultMsg: '' }))
+      if (result < 0) return { result }
+      if (this.#authenticated) return { globalId }
+    }
+    throw new AuthError('The connection was closed during authentication')
   }
 
   /**

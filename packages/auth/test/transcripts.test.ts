@@ -42,7 +42,16 @@ async function replay(transcript: Transcript, recorded: RecordedConnection, serv
   const clock = createFakeClock()
   // The feature bits that the server advertised during the recording.
   const features = 0x3f07cfbffffdffffn
-  const accepting = accept(far, { protocol, addrs, name, authenticator: session, revision, clock, features })
+  const accepting = accept(far, {
+    protocol,
+    addrs,
+    name,
+    authenticator: session,
+    authenticated: () => session.authenticated,
+    revision,
+    clock,
+    features
+  })
   const received = near.chunks[Symbol.asyncIterator]()
   let buffer = Buffer.alloc(0)
   let messages: AsyncIterator<Message> | undefined

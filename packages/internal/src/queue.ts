@@ -11,6 +11,7 @@ export class Queue<T> implements AsyncIterableIterator<T> {
   #ended = false
   /** Error passed to `end()`. It rejects one call of `next()`; later calls report the end of the queue. */
   #error: Error | undefined
+  #hasThrown = false
 
   /** Creates an empty queue. `onDequeue` is called with each value as the consumer receives it. */
   constructor(onDequeue?: (value: T) => void) {
@@ -24,6 +25,11 @@ export class Queue<T> implements AsyncIterableIterator<T> {
 
   get ended(): boolean {
     return this.#ended
+  }
+
+  /** Whether the consumer has received the error passed to `end()`. */
+  get hasThrown(): boolean {
+    return this.#hasThrown
   }
 
   /** Appends a value. Does nothing after `end()`. */
@@ -71,6 +77,7 @@ export class Queue<T> implements AsyncIterableIterator<T> {
     else {
       reader.reject(this.#error)
       this.#error = undefined
+      this.#hasThrown = true
     }
   }
 }

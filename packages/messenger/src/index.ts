@@ -13,7 +13,13 @@ export type { TcpDialOptions } from './dial/tcp.js'
 export type { Dial, DialOptions, DialResult, Transport, TransportDial, WebStreamPair } from './transport.js'
 export { ConMode, MessagePriority, Tag, conModeName, tagName } from './constants.js'
 export type { Protocol } from './constants.js'
-export type { AuthBadMethod, AuthDoneResult, AuthSecrets, ClientAuthenticator } from './authenticator.js'
+export type {
+  AuthBadMethod,
+  AuthConnection,
+  AuthDoneResult,
+  AuthSecrets,
+  ClientAuthenticator
+} from './authenticator.js'
 export { systemClock } from './clock.js'
 export type { Clock } from './clock.js'
 export type { Keepalive2Options, Keepalive2Timing } from './keepalive.js'

@@ -23,4 +23,18 @@ export class ReceiveQueue {
     this.bytes += bytesOf(message)
     this.messages.push(message)
   }
+
+  /** Returns an iterator over the messages that `admits` accepts when their turn comes. As with `messages`, a `break` does not end it. */
+  filter(admits: (message: Message) => boolean): AsyncIterableIterator<Message> {
+    const iterator: AsyncIterableIterator<Message> = {
+      next: async () => {
+        for (;;) {
+          const next = await this.messages.next()
+          if (next.done === true || admits(next.value)) return next
+        }
+      },
+      [Symbol.asyncIterator]: () => iterator
+    }
+    return iterator
+  }
 }

@@ -76,16 +76,44 @@ describe('the end of a TCP connection', () => {
     expect([await client.closed, await client.flushed()]).to.deep.equal([undefined, undefined])
   })
 
-  it('closed reports a possible loss if the peer has not read the last message within closeTimeout', async () => {
+  it('close() rejects, and closed reports the same error, if the peer has not read the last message within closeTimeout', async () => {
     socket.pause()
     client.send(small)
-    const closing = client.close()
+    const closing = rejection(client.close(), ConnectionFaultError)
     await client.flushed()
-    await clock.advance(200)
-    await closing
-    expect(await client.closed)
-      .to.be.instanceOf(ConnectionFaultError)
+    await clock.advance(10_000)
+    expect(await closing)
+      .to.equal(await client.closed)
       .and.to.match(/closeTimeout/)
+  })
+
+  it('close() outlasts closeTimeout while a slow peer goes on reading, and delivers every message', async () => {
+    socket.pause()
+    for (let i = 0; i < 2; i++) client.send(large)
+    const closing = client.close()
+    await clock.advance(9000)
+    socket.resume()
+    await nextMessage(peer)
+    await clock.advance(9000)
+    await closing
+    expect((await nextMessage(peer)).data).to.have.lengthOf(large.data.length)
+  })
+
+  it('close() rejects after a fault that has cut off messages, unless the iteration has thrown that fault', async () => {
+    socket.pause()
+    client.send(large)
+    socket.destroy()
+    const error = await client.closed
+    expect(await rejection(client.close())).to.equal(error)
+    expect(await rejection(nextMessage(client))).to.equal(error)
+    await client.close()
+  })
+
+  it('close() resolves after destroy(), and after the fault of a connection that has sent nothing', async () => {
+    client.send(large)
+    client.destroy()
+    expect(await peer.closed).to.be.instanceOf(ConnectionFaultError)
+    await Promise.all([client.close(), peer.close()])
   })
 
   it('a connection is in the state closing, and still receives, until the peer has confirmed the close', async () => {
@@ -103,20 +131,19 @@ describe('the end of a TCP connection', () => {
     await start({ limits: { closeTimeout: 0 }, keepalive2: {} })
     socket.pause()
     client.send(small)
-    void client.close()
+    const closing = rejection(client.close())
     await clock.advance(45_000)
-    expect([client.state, String(await client.closed)].join()).to.match(/^closed,.*KEEPALIVE2 unanswered/)
+    expect([client.state, String(await closing)].join()).to.match(/^closed,.*KEEPALIVE2 unanswered/)
   })
 
-  it('closed reports the fault if the peer resets the connection during close()', async () => {
+  it('close() rejects with the fault if the peer resets the connection meanwhile', async () => {
     socket.pause()
     client.send(small)
-    const closing = client.close()
+    const closing = rejection(client.close())
     await client.flushed()
     await new Promise(setImmediate)
     socket.resetAndDestroy()
-    await closing
-    expect(await client.closed).to.be.instanceOf(ConnectionFaultError)
+    expect(await closing).to.be.instanceOf(ConnectionFaultError)
   })
 
   it('closed reports the messages that destroy() has cut off', async () => {

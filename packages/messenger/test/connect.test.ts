@@ -24,7 +24,9 @@ describe('the choice of protocol and mode', () => {
       const error = await refusal('v1:10.0.0.1:6789', { preferredModes })
       expect(error).to.be.instanceOf(ConModeError).and.to.include({ retryable: false, peer: 'v1:10.0.0.1:6789/0' })
     }
-    expect(await refusal('v1:10.0.0.1:6789', { preferredModes: [ConMode.Secure, ConMode.Crc] })).to.match(/Dialled/)
+    expect(
+      await refusal('v1:10.0.0.1:6789', { preferredModes: [ConMode.Secure, ConMode.Crc], authenticator: undefined })
+    ).to.match(/Dialled/)
   })
 
   it('connect() rejects with TypeError for modes that are not a list of ConMode', async () => {

@@ -68,8 +68,9 @@ describe('Connection#recentFrames()', () => {
     await server.raw(messageBytes({ front: ascii('abc'), data: ascii('de') }), pack([8, 9]), pack([8, 8], [64, 1]))
     await nextMessage(connection)
     expect(printed(connection.recentFrames())).to.deep.equal([
+      '0.0 ms > BANNER [9]',
       '0.0 ms < BANNER [9, 136, 136]',
-      '0.0 ms > BANNER [9, 136]',
+      '0.0 ms > BANNER [136]',
       '0.0 ms > CONNECT [33]',
       '0.0 ms < READY [26, 0]',
       '0.0 ms > MSG type 17 tid 9 [4, 0, 0]',

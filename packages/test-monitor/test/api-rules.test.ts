@@ -163,7 +163,6 @@ describe('the API conventions in @cephwire/test-monitor', () => {
     subject: accepted,
     members: {
       ...properties('monitor faults ended session authenticated refused framesSent idle'),
-      ...internal('isAuthenticationOverdue'),
       drop: plain(it => it.drop()),
       send: plain(it => it.send(encodeMessage(MMonGetMap, {})))
     }

@@ -44,11 +44,7 @@ describe('A monitor under attack', () => {
   }
 
   /** Opens an msgr1 connection to the monitor, and sends no MAuth. */
-  const connectUnauthenticated = (): Promise<Connection> => {
-    const nothing = new Uint8Array(0)
-    const authenticator = { method: AuthMethod.Cephx, start: () => nothing, more: () => nothing, done: () => ({}) }
-    return connect({ addr: cluster.monitor('a').v1Addr, authenticator })
-  }
+  const connectUnauthenticated = (): Promise<Connection> => connect({ addr: cluster.monitor('a').v1Addr })
 
   afterEach(async () => {
     // After every attack, a well-behaved client must still be served.

@@ -106,7 +106,7 @@ describe('hostile networks', () => {
     }
   })
 
-  it('buffers messages for a peer that does not read, and close() resolves within closeTimeout and reports the loss', async () => {
+  it('buffers messages for a peer that does not read, and close() rejects after closeTimeout', async () => {
     const clock = createFakeClock()
     const { connection, stalled } = await stallableSession(clock)
     stalled.stall()
@@ -115,15 +115,15 @@ describe('hostile networks', () => {
     connection.send({ type: 1, front: pattern(10) })
     await nextTurn()
     expect(connection.bufferedBytes).to.be.greaterThan(0)
-    const closing = connection.close()
-    await clock.advance(199)
+    const closing = rejection(connection.close())
+    await clock.advance(9999)
     expect(connection.state).to.equal('closing')
     await clock.advance(1)
     await closing
     expect(connection.state).to.equal('closed')
     expect(await connection.closed)
       .to.be.instanceOf(ConnectionFaultError)
-      .and.to.match(/within 200 ms .*may be lost/)
+      .and.to.match(/within 10000 ms .*may be lost/)
     expect(stalled.pending).to.equal(0)
     expect(clock.sleepers).to.equal(0)
   })

@@ -344,15 +344,16 @@ describe('the end of a lossless session', () => {
     expect(await session.closed).to.equal(undefined)
   })
 
-  it('closed reports a message that is unacknowledged when the stream ends, as it does at a relay', async () => {
+  it('close() rejects for a message that is unacknowledged when the stream ends, as it does at a relay', async () => {
     const peer = new LosslessPeer()
     const { session, server } = await peer.open()
     session.send(numbered(1))
-    const closing = session.close()
+    const closing = rejection(session.close())
     await server.readMessage()
     server.destroy()
-    await peer.clock.run(closing)
-    expect(await session.closed).to.match(/1 unacknowledged/)
+    expect(await peer.clock.run(closing))
+      .to.equal(await session.closed)
+      .and.to.match(/1 unacknowledged/)
   })
 
   it('acknowledged() rejects while unread messages block the acknowledgement, and resolves once they are read', async () => {
@@ -368,12 +369,18 @@ describe('the end of a lossless session', () => {
   })
 
   for (const end of ['close', 'destroy'] as const) {
+    /** Ends a session that has unacknowledged messages. `close()` rejects for them, unless `destroy()` has given them up. */
+    async function cutOff(session: LosslessSession): Promise<void> {
+      if (end === 'destroy') session.destroy()
+      await (end === 'destroy' ? session.close() : rejection(session.close(), ConnectionClosedError))
+    }
+
     it(`closed reports the unacknowledged messages that ${end}() cuts off during a reconnect`, async () => {
       const peer = new LosslessPeer()
       const { session, server } = await peer.open()
       await peer.cut(server)
       session.send(numbered(1))
-      await session[end]()
+      await cutOff(session)
       expect(await session.closed)
         .to.be.instanceOf(ConnectionClosedError)
         .and.to.match(/with 1 unacknowledged/)
@@ -386,7 +393,7 @@ describe('the end of a lossless session', () => {
       // A section of this size is retained without a copy.
       const front = new WeakRef(new ArrayBuffer(100_000))
       session.send({ ...numbered(1), front: new Uint8Array(front.deref()!) })
-      await session[end]()
+      await cutOff(session)
       // A WeakRef keeps its target until the end of the current task.
       await setImmediate()
       collectGarbage()

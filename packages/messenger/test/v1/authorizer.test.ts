@@ -137,9 +137,15 @@ describe('an authorizer on msgr1', () => {
   })
 
   it('connect() sends no authorizer to a monitor on msgr1', async () => {
-    const authenticator = client(1, { start: () => expect.fail('Unexpected call of start()') })
+    const authenticator = client(1, {
+      start: () => expect.fail('Unexpected call of start()'),
+      authenticate: () => Promise.resolve(7n)
+    })
     const name = { type: EntityType.Mon, num: 0n }
-    const { connecting, accepting } = connectPair({ peerType: EntityType.Mon, authenticator }, { name })
+    const { connecting, accepting } = connectPair(
+      { peerType: EntityType.Mon, authenticator },
+      { name, authenticator: undefined }
+    )
     const [near, far] = await Promise.all([connecting, accepting])
     await near.close()
     await far.close()

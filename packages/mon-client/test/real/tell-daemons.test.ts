@@ -1,5 +1,5 @@
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { authenticateLegacy, cephx, parseAuthEntity, parseKey, ServiceId } from '@cephwire/auth'
+import { cephx, parseAuthEntity, parseKey, ServiceId } from '@cephwire/auth'
 import { parseEntityAddr } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MCommand, MCommandReply } from '@cephwire/messages'
 import { ConMode, connect as connectMessenger } from '@cephwire/messenger'
@@ -293,9 +293,8 @@ for (const release of releasesUnderTest()) {
           const addr = parseEntityAddr(`${protocol}:${host}:${port}/0`)
           async function osdTicketBytes(limits: ConnectInit['limits']): Promise<number | undefined> {
             const authenticator = cephx({ entity: parseAuthEntity(name), key: parseKey(key) })
-            const connection = await connectMessenger({ addr, authenticator, limits, authenticated: () => false })
+            const connection = await connectMessenger({ addr, authenticator, limits })
             try {
-              if (protocol === 'v1') await authenticateLegacy(connection, authenticator)
               return authenticator.tickets.get(ServiceId.Osd)?.blob.blob.length
             } finally {
               connection.destroy()
