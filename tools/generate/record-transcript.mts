@@ -90,6 +90,8 @@ const connection = await connect({
   addr,
   self,
   authenticator: spying,
+  // On msgr1, converse() sends the MAuth messages.
+  authenticated: () => true,
   preferredModes: [conMode],
   // Stamps of KEEPALIVE2 are taken from this clock.
   clock: createFakeClock(1_000_000),

@@ -48,6 +48,8 @@ export class ScriptedConnection {
       addrs: [addr],
       name: { type: EntityType.Mon, num: 0n },
       authenticator: auth,
+      // The scripts answer MAuth, and see every message.
+      authenticated: () => true,
       clock,
       wrapWire: wire => withKeepaliveHook(wire, keepalive2)
     }
