@@ -2,7 +2,7 @@
   The monitor side of authentication     src/mon/Monitor.cc, handle_auth_request; src/mon/AuthMonitor.cc, prep_auth
 
   msgr2, frames:    begin, then more until done or rejected; afterwards message(protocol 2) renews tickets
-  msgr1, messages:  authenticate, that is message(protocol 0), then message(protocol 2) until finished; afterwards the latter renews tickets
+  msgr1, messages:  authenticate runs message(protocol 0), then message(protocol 2) until finished; the latter also renews tickets
 */
 import { CephFeature, CodecError, Errno, Reader, haveFeature } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MAuth, MAuthReply } from '@cephwire/messages'

@@ -9,7 +9,7 @@
       }
     })
     const session = server.session()           // one per connection: the `authenticator` of accept()
-    session.message({ protocol, payload })     // MAuth: authentication on msgr1, renewal of tickets on both protocols
+    session.message({ protocol, payload })     // MAuth after accept(): renewal of tickets
 */
 export { AuthSession, createAuthServer } from './auth-server.js'
 export type { AuthMessage, AuthMessageReply, AuthServer, AuthServerInit } from './auth-server.js'

@@ -13,13 +13,7 @@ export type { TcpDialOptions } from './dial/tcp.js'
 export type { Dial, DialOptions, DialResult, Transport, TransportDial, WebStreamPair } from './transport.js'
 export { ConMode, MessagePriority, Tag, conModeName, tagName } from './constants.js'
 export type { Protocol } from './constants.js'
-export type {
-  AuthBadMethod,
-  AuthConnection,
-  AuthDoneResult,
-  AuthSecrets,
-  ClientAuthenticator
-} from './authenticator.js'
+export type { AuthConnection, AuthDoneResult, AuthSecrets, ClientAuthenticator } from './authenticator.js'
 export { systemClock } from './clock.js'
 export type { Clock } from './clock.js'
 export type { Keepalive2Options, Keepalive2Timing } from './keepalive.js'
@@ -46,4 +40,11 @@ export {
   SessionResetError,
   formatFrameRecord
 } from './errors.js'
-export type { ErrorContext, FormatFrameOptions, FrameDirection, FrameRecord, MessengerErrorOptions } from './errors.js'
+export type {
+  AuthBadMethod,
+  ErrorContext,
+  FormatFrameOptions,
+  FrameDirection,
+  FrameRecord,
+  MessengerErrorOptions
+} from './errors.js'

@@ -7,7 +7,7 @@ import { blob, bool, list, named, record, rest, s32, s64, u32, u64, u8 } from '@
 import { Tag } from '../constants.js'
 import type { Codec, Features } from '@cephwire/codec'
 import type { Bytes, Value } from '@cephwire/codec/struct'
-import type { AuthBadMethod } from '../authenticator.js'
+import type { AuthBadMethod } from '../errors.js'
 
 /** Returns the codec of a single-field frame, which decodes to the bare field value. `name` appears in errors. */
 const singleField = <T>(name: string, { encode, decode }: Codec<T>): Codec<T> => ({
