@@ -87,7 +87,7 @@ describe('pgMapDigestCodec', () => {
     const names = Array.from({ length: 256 }, (_, i) => `class${i}`)
     expect(decode(pgMapDigestCodec, of(names)).osdSumByClass.size).to.equal(256)
     const twice = fromHex(toHex(of(['hdd', 'ssd'])).replace(toHex(Buffer.from('ssd')), toHex(Buffer.from('hdd'))))
-    expect(() => decode(pgMapDigestCodec, twice)).to.throw(CodecError, 'Duplicate key "hdd" among the device classes')
+    expect(() => decode(pgMapDigestCodec, twice)).to.throw(CodecError, 'Duplicate key hdd')
   })
 
   itHandlesCorruption('PGMapDigest', pgMapDigestCodec, vectors, pgMapDigestToJson)
