@@ -2,16 +2,18 @@
   One attempt of a maintenance operation under the exclusive lock
 
   The body runs while writes are blocked, except in `Operation#forEachObject()`. There the lock is handed over on request, and
-  the attempt ends with HandedOver.
+  the attempt ends with HandedOver. `Operation#runAlone()` defers that.
 */
 import { encode } from '@cephwire/codec'
+import { setTimer, systemClock } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados/internal'
 import { headerOid } from '../core/header.js'
 import { bindImageCtx, refreshImageCtx } from '../core/image-ctx.js'
 import { objectMapOid } from '../core/object-map.js'
+import { waitFor } from '../core/wait.js'
 import { HandedOver, MAX_BLOCK_MS, ObjectWalker } from './object-walk.js'
 import { NOTIFY_TIMEOUT_MS, notifyMessage, NotifyOp } from './watch-notify.js'
-import type { Locker, OpOptions, WriteOp } from '@cephwire/rados'
+import type { Locker, OpOptions, Pool, WriteOp } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
 import type { Header } from '../core/header.js'
 import type { ImageCtx } from '../core/image-ctx.js'
@@ -19,7 +21,7 @@ import type { ObjectWriter } from '../io/object-writer.js'
 import type { ExclusiveLock } from './exclusive-lock.js'
 import type { OperationGuard } from './io-gate.js'
 import type { Cursor, ObjectTask, ObjectWalk } from './object-walk.js'
-import type { OwnerRequest } from './owner-requests.js'
+import type { AcceptedRequest, OwnerRequest } from './owner-requests.js'
 import type { Ownership } from './ownership.js'
 
 /** Image context of one API call, with the lock that the call uses. */
@@ -32,8 +34,8 @@ export interface OpenImage extends ImageCtx {
   readonly executeRequest?:
     | ((image: OpenImage, request: OwnerRequest, options: BulkOptions) => Promise<unknown>)
     | undefined
-  /** Whether the call is a request of another client, which is never passed on. */
-  readonly isRemoteRequest?: boolean | undefined
+  /** Set if the call is a request of another client, which is never passed on. */
+  readonly remoteRequest?: AcceptedRequest | undefined
 }
 
 /** An OpenImage that has its lock, and therefore accepts writes. */
@@ -49,6 +51,9 @@ interface RunSettings {
   readonly blocksWrites?: boolean
 }
 
+/** Maximum time in milliseconds that a handover waits for a result: a dead watcher delays both the header update and the result. */
+const MAX_ANNOUNCEMENT_MS = 2 * NOTIFY_TIMEOUT_MS
+
 /** One attempt of a maintenance operation: its view of the header, and its access to the image. */
 export class Operation {
   /** Context of the image's HEAD, as read when the operation started or last called `refresh()`. */
@@ -62,12 +67,16 @@ export class Operation {
   #guard: OperationGuard | undefined
   /** The ownership under which the body runs. */
   #ownership: Ownership | undefined
+  readonly #remoteRequest: AcceptedRequest | undefined
+  /** Functions that end `runAlone()`. */
+  readonly #aloneCleanups: (() => void)[] = []
 
   constructor(image: OpenImage, { timeout }: OpOptions, lock?: ExclusiveLock, cursor?: Cursor) {
     this.image = image
     this.options = { timeout }
     this.#lock = lock
     this.#cursor = cursor
+    this.#remoteRequest = image.remoteRequest
   }
 
   get header(): Header {
@@ -85,8 +94,8 @@ export class Operation {
   }
 
   /** Returns a write op on the image header, guarded by the exclusive lock if one is held. */
-  headerOp(): WriteOp {
-    const { pool, header } = this.image
+  headerOp(pool: Pool = this.image.pool): WriteOp {
+    const { header } = this.image
     return this.#lock?.locks.headerOp(pool) ?? pool.writeOp(headerOid(header.id))
   }
 
@@ -126,16 +135,14 @@ export class Operation {
     body: (operation: Operation) => Promise<T>
   ): Promise<{ readonly result: T } | { readonly owner: Locker }> {
     const lock = this.#lock!
-    const { rados, isRemoteRequest } = this.image
+    const { rados } = this.image
+    const remote = this.#remoteRequest
     const options = { ...this.options, signal }
     let notified: Promise<void> | undefined
     let result: T
-    // Another client's request waits at most MAX_BLOCK_MS for the writes in flight, and its sender then repeats it. In
-    // a full pool those writes hang, and the request would hold up a later one that frees space by removing a snapshot.
-    const limit = isRemoteRequest === true ? { signal, timeout: MAX_BLOCK_MS } : options
-    this.#guard = await lock.beginOperation(limit, { blocksWrites })
+    this.#guard = await this.#begin(options, blocksWrites)
     try {
-      if (isRemoteRequest === true && !lock.locks.isHeld) throw new HandedOver()
+      if (remote?.ownership.signal.aborted === true) throw new HandedOver()
       // Some changes are made without the lock, and their notification may still be in flight.
       if (isBorrowed) await this.#refreshLock(options)
       const owner = await lock.acquire(rados, options, { requestsLock })
@@ -152,17 +159,55 @@ export class Operation {
       // not use the cached one.
       if (isBorrowed && this.#guard.blocksWrites) await this.#applyFeatures()
       else lock.lease.invalidate()
+      // If the lock moved first, the requester would repeat its request to the next owner.
+      if (remote !== undefined)
+        void lock.releaseAfter(waitFor(remote.announced, this.image, { timeout: MAX_ANNOUNCEMENT_MS }))
     } catch (error) {
       lock.lease.invalidate()
       // Writes need not wait for the notification. After a handover they are unblocked already.
-      this.#guard.release()
+      this.#release()
       await notified?.catch(() => undefined)
       throw error
     } finally {
-      this.#guard.release()
+      this.#release()
     }
     await notified
     return { result }
+  }
+
+  #begin(options: OpOptions, blocksWrites: boolean): Promise<OperationGuard> {
+    const lock = this.#lock!
+    const settings = { blocksWrites, waitsForShrink: blocksWrites }
+    if (this.#remoteRequest === undefined) return lock.beginOperation(options, settings)
+    // Among busy writers, each request finds a handover waiting. One request per ownership overtakes it, so neither starves.
+    const { ownership } = this.#remoteRequest
+    const endDeferral = ownership.hasFavouredRequest ? undefined : lock.deferHandover()
+    ownership.hasFavouredRequest = true
+    // The sender repeats a request that has not had its turn in time. Otherwise it could start long after its sender has given up.
+    return lock.beginOperation({ signal: options.signal, timeout: MAX_BLOCK_MS }, settings).finally(endDeferral)
+  }
+
+  #release(): void {
+    this.#aloneCleanups.splice(0).forEach(cleanup => cleanup())
+    this.#guard!.release()
+  }
+
+  /**
+   * Makes the operations that block writes wait until this attempt of a shrink has ended. Clients that ask for the lock wait
+   * too, since the next owner would have to start over. After MAX_BLOCK_MS they get the lock, and the shrink becomes a request
+   * to one of them, which keeps the lock to the end.
+   */
+  runAlone(): void {
+    // Without a cursor, writes stay blocked.
+    if (this.#cursor === undefined || this.#isAlone) return
+    const lock = this.#lock!
+    const endDeferral = lock.deferHandover()
+    this.#aloneCleanups.push(lock.gate.beginShrink(), endDeferral)
+    if (this.#remoteRequest === undefined) this.#aloneCleanups.push(setTimer(systemClock, MAX_BLOCK_MS, endDeferral))
+  }
+
+  get #isAlone(): boolean {
+    return this.#aloneCleanups.length > 0
   }
 
   /** Takes or releases the locks that go with the features, which the body may have changed. */
@@ -181,17 +226,19 @@ export class Operation {
       ownership: this.#ownership!,
       writes: this.#lock!.writes,
       writer: () => this.writer(),
-      withWritesUnblocked: (work: () => Promise<unknown>) => this.#withWritesUnblocked(work)
+      withWritesUnblocked: (work: () => Promise<unknown>) => this.#withWritesUnblocked(work, options)
     }
     return new ObjectWalker(host, this.#cursor).run(walk, options, task)
   }
 
   /** Releases the guard for the duration of `work`, then takes a new one, which `run()` releases. */
-  async #withWritesUnblocked(work: () => Promise<unknown>): Promise<void> {
+  async #withWritesUnblocked(work: () => Promise<unknown>, { signal }: OpOptions): Promise<void> {
     const lock = this.#lock!
     this.#guard!.release()
     await work()
-    this.#guard = await lock.beginOperation(this.options)
+    // The shrink has its own timeout.
+    if (!this.#isAlone) await lock.gate.waitForShrink(signal)
+    this.#guard = await lock.beginOperation(this.options, { waitsForShrink: !this.#isAlone })
     if (this.#ownership!.signal.aborted) throw new HandedOver()
     await this.refresh()
   }

@@ -11,6 +11,8 @@ export class Ownership {
   isLockReady = false
   /** Whether the lock was acquired by hand, so that requests for it are refused. */
   isManual = false
+  /** Whether a request of another client has been allowed to run ahead of a handover. */
+  hasFavouredRequest = false
   /** State that the writes share. Undefined until the first write, and after each operation that has blocked writes. */
   context: WriteContext | undefined
   readonly #controller = new AbortController()

@@ -8,7 +8,7 @@ import { ignoreErrno } from '@cephwire/rados/internal'
 import * as lifecycle from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
 import { imageError, isMissing } from '../core/errors.js'
-import { headerOid } from '../core/header.js'
+import { headerOid, isBeingRemoved } from '../core/header.js'
 import { format2Children, isStaleChild } from '../core/linked-images.js'
 import { objectMapOid } from '../core/object-map.js'
 import { invalidateMap } from '../io/head-map.js'
@@ -72,7 +72,7 @@ async function passOnChanges(operation: Operation, id: bigint): Promise<void> {
     header,
     options
   } = operation
-  const next = header.snapshots.find(each => each.id > id)?.id ?? cls.HEAD
+  const next = header.snapshots.find(each => each.id > id && !isBeingRemoved(each))?.id ?? cls.HEAD
   // Once writers see the snapshot in the trash, they mark no more objects as clean because of it.
   const refreshed = operation.runsBesideWrites ? operation.refresh() : undefined
   const [[flags]] = await Promise.all([cls.read(pool, headerOid(header.id), [cls.getFlags(id)], options), refreshed])

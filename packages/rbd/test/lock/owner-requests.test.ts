@@ -18,6 +18,7 @@ describe('RequestServer', () => {
     const results: number[] = []
     const server = new RequestServer({
       execute: (_, { signal }) => Promise.resolve(!signal!.aborted),
+      isOwn: () => false,
       async notify(message) {
         results.push(Buffer.from(message).readInt32LE(34))
         await acknowledged
@@ -31,5 +32,29 @@ describe('RequestServer', () => {
     watcher.abort()
     await setImmediate()
     expect(results).to.deep.equal([-85, 0])
+  })
+
+  it('a request that comes from the watch of the owner is refused, since its caller runs it itself', () => {
+    const server = new RequestServer({
+      execute: () => Promise.resolve(true),
+      isOwn: () => true,
+      notify: () => Promise.resolve()
+    })
+    expect(server.accept(FLATTEN, new Ownership())).to.equal(-85)
+  })
+
+  it('a request that is repeated while it runs is answered with a report of its progress, and runs once', async () => {
+    const ops: number[] = []
+    let runs = 0
+    const server = new RequestServer({
+      execute: () => Promise.resolve(++runs > 0),
+      isOwn: () => false,
+      notify: message => Promise.resolve(void ops.push(message[6]!))
+    })
+    const ownership = new Ownership()
+    server.accept(FLATTEN, ownership)
+    server.accept(FLATTEN, ownership)
+    await setImmediate()
+    expect([runs, ops]).to.deep.equal([1, [NotifyOp.AsyncProgress, NotifyOp.AsyncComplete]])
   })
 })
