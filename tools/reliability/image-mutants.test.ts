@@ -80,14 +80,134 @@ const flattenMutant: Mutant = {
   tests: ['test/cuts/cuts.test.ts', 'flatten of a format 1 clone .* killed']
 }
 
+const mechanism = (
+  what: string,
+  file: string,
+  [code, instead]: readonly [string, string],
+  tests: Mutant['tests']
+): Mutant => ({
+  what,
+  file: `rbd/src/${file}`,
+  code,
+  instead,
+  tests
+})
+const FORWARDED = 'test/lock/forwarded-requests.test.ts'
+const SHRINK = 'test/operations/shrink.test.ts'
+const NEIGHBOURS = 'test/operations/object-map-neighbours.test.ts'
+
+/** Mutants of the mechanisms that the model test does not reach, each with the test that has to fail. */
+const mechanisms: readonly Mutant[] = [
+  mechanism(
+    'a gap gives a request a new ID',
+    'lock/owner-requests.ts',
+    ['this.#gapAt = systemClock.now()', 'this.#renewId()'],
+    [FORWARDED, 'after a reset']
+  ),
+  mechanism(
+    'a call returns at the result of any copy',
+    'lock/owner-requests.ts',
+    ['!== notifier) return undefined', '!== notifier) return this.#result'],
+    [FORWARDED, 'a former owner announces']
+  ),
+  mechanism(
+    'an owner forgets the results of other owners',
+    'lock/exclusive-lock.ts',
+    ['this.#server?.recordResult(event)', 'void 0'],
+    [FORWARDED, 'the previous owner has run']
+  ),
+  mechanism(
+    'a requester runs what a former owner has run',
+    'lock/maintenance.ts',
+    ['!(await forwarded.hasSucceeded())', 'true'],
+    [FORWARDED, 'a requester that gets the lock']
+  ),
+  mechanism(
+    'the lock moves before a result is announced',
+    'lock/operation.ts',
+    ['waitFor(remote.announced,', 'waitFor(Promise.resolve(),'],
+    [FORWARDED, 'before it releases the lock']
+  ),
+  mechanism(
+    'a lock of an old global_id stays',
+    'lock/exclusive-lock.ts',
+    ['this.releaseManually({ timeout: 0 })', 'Promise.resolve()'],
+    ['test/lock/managed-lock.test.ts', 'once it has reconnected']
+  ),
+  mechanism(
+    'an operation holds the mutex while it waits for writes',
+    'lock/io-gate.ts',
+    [
+      "cleanups.push(await this.ioLock.acquire('exclusive', signal))",
+      "await this.#operations.exclusive(async () => cleanups.push(await this.ioLock.acquire('exclusive', signal)))"
+    ],
+    ['test/lock/maintenance.test.ts', 'while the handover waits for space']
+  ),
+  mechanism(
+    'operations run during a shrink',
+    'lock/operation.ts',
+    ['lock.gate.beginShrink(), ', ''],
+    [SHRINK, 'is taken after it']
+  ),
+  mechanism(
+    'the lock moves during a shrink',
+    'lock/operation.ts',
+    ['const endDeferral = lock.deferHandover()', 'const endDeferral = () => {}'],
+    [SHRINK, 'gets it when the shrink has ended']
+  ),
+  mechanism(
+    'a shrink keeps the overlap until its end',
+    'operations/resize.ts',
+    ['const cutsOverlap = size < head.overlap', 'const cutsOverlap = false'],
+    [SHRINK, 'an aborted shrink']
+  ),
+  mechanism(
+    'changes are passed on to a snapshot that is being removed',
+    'operations/delete-snapshot.ts',
+    [' && !isBeingRemoved(each)', ''],
+    [NEIGHBOURS, 'passes its changes on']
+  ),
+  mechanism(
+    'a rebuild compares with a snapshot that is being removed',
+    'operations/object-map-scan.ts',
+    [' && !isBeingRemoved(each)', ''],
+    [NEIGHBOURS, 'rebuilt after an interrupted']
+  ),
+  mechanism(
+    'a rebuild ignores the removal of the preceding snapshot',
+    'operations/object-map-scan.ts',
+    ['previousOf(operation.header, view.id) === previous && ', ''],
+    [NEIGHBOURS, 'preceding snapshot is removed']
+  ),
+  mechanism(
+    'a write overtakes a discard',
+    'io/object-writer.ts',
+    ['writeListeners.add(listener)', ''],
+    ['test/io/write-order.test.ts', 'does not erase']
+  ),
+  mechanism(
+    "a dead NBD client's queued write runs",
+    'nbd/transmission.ts',
+    ['this.#backlog.isOverwritten(request)', 'false'],
+    ['test/nbd/transmission.test.ts', 'a silent client']
+  )
+]
+
 describe('Mutation tests of block images', function () {
   this.timeout(600_000).slow(60_000)
 
-  it('the code of each mutant occurs once in the source', () => [...mutants, flattenMutant].forEach(expectCodeOnce))
+  it('the code of each mutant occurs once in the source', () =>
+    [...mutants, ...mechanisms, flattenMutant].forEach(expectCodeOnce))
 
   it(`the test of cuts detects that ${flattenMutant.what}`, () => {
     expect(runMutant(flattenMutant, 1)[2]).to.include('the parent is pinned')
   })
+
+  for (const each of mechanisms) {
+    it(`a test detects that ${each.what}`, () => {
+      expect(runMutant(each)[1]).to.be.greaterThan(0)
+    })
+  }
 
   for (const each of mutants) {
     it(`the model test detects within ${RUNS} runs that ${each.what}`, () => {

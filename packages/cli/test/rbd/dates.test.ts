@@ -1,4 +1,4 @@
-import { asPlatform } from '@cephwire/testing/needs'
+import { asPlatform, itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { formatLocalUtime, parseCommonDate, parseDate } from '../../src/rbd/dates.js'
 
@@ -36,6 +36,26 @@ describe('date parsing for rbd trash', () => {
 
   it('without GNU date, parseDate() names the forms that it accepts', async () => {
     expect(await asPlatform('darwin', () => parseDate('third friday')).catch(String)).to.include("'7 days'")
+  })
+
+  describe('with a POSIX rule in TZ', () => {
+    const { TZ } = process.env
+    beforeEach(() => void (process.env['TZ'] = 'CET-1CEST,M3.5.0,M10.5.0/3'))
+    afterEach(() => {
+      if (TZ === undefined) delete process.env['TZ']
+      else process.env['TZ'] = TZ
+    })
+
+    itWith('parseDate() reads a local time by the POSIX rule in TZ, which Node ignores', ['Linux'], async () => {
+      expect(await parseDate('2035-07-01 14:00')).to.deep.equal(new Date('2035-07-01T12:00Z'))
+    })
+
+    it('without GNU date, parseDate() refuses a local time under a POSIX rule, and accepts a time with a zone', async () => {
+      expect(await asPlatform('darwin', () => parseDate('2035-07-01 14:00')).catch(String)).to.include('set TZ')
+      expect(await asPlatform('darwin', () => parseDate('2035-07-01 14:00 +02:00'))).to.deep.equal(
+        new Date('2035-07-01T12:00Z')
+      )
+    })
   })
 
   it('formatLocalUtime() formats the local time with microseconds and the UTC offset', () => {

@@ -223,7 +223,8 @@ export class WriteDispatcher {
       map,
       currentSnapshots,
       queue: new ObjectQueue(),
-      copiedUp: new Set()
+      copiedUp: new Set(),
+      writeListeners: new Set()
     }
     return ownership.context
   }

@@ -73,8 +73,7 @@ export const NbdErrno = {
   EINVAL: 22,
   ENOSPC: 28,
   EOVERFLOW: 75,
-  ENOTSUP: 95,
-  ESHUTDOWN: 108
+  ENOTSUP: 95
 } as const
 
 /** Error for a client that violates the NBD protocol or exceeds a limit. The server drops the connection. */

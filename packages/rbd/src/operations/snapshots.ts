@@ -141,6 +141,12 @@ export async function forceRemoveSnapshot(given: OpenImage, snapshot: SnapshotRe
   await (found.kind === cls.SnapshotKind.Trash ? ignoreErrno('ENOENT', removing) : removing)
 }
 
+/** Returns whether another client has removed a snapshot, which then is gone or waits in the trash for its clones. */
+async function isRemoved(image: ImageCtx, id: bigint, options: OpOptions): Promise<boolean> {
+  const found = lookUpSnapshot((await refreshImageCtx(image, options)).header, id)
+  return found === undefined || (found.kind === cls.SnapshotKind.Trash && found.clones > 0)
+}
+
 /**
  * Removes all unprotected user snapshots, and finishes any interrupted snapshot removals. Returns the protected
  * snapshots.
@@ -159,7 +165,9 @@ export async function purgeSnapshots(
   const removeAll = async (image: OpenImage): Promise<void> => {
     for (const [i, snapshot] of doomed.entries()) {
       signal?.throwIfAborted()
-      await removeFoundSnapshot(image, snapshot, options)
+      await removeFoundSnapshot(image, snapshot, options).catch(async (error: unknown) => {
+        if (!isErrno(error, 'ENOENT', 'EBUSY') || !(await isRemoved(image, snapshot.id, options))) throw error
+      })
       progress?.((i + 1) / (doomed.length + kept.length))
     }
   }

@@ -124,4 +124,21 @@ describe('the refresh of a header and its parents', () => {
     image.snapshots[0]!.time.setTime(0)
     expect(image.snapshots[0]!.time.getTime()).to.be.above(0)
   })
+
+  it('read() goes on to the current end of an image that has grown, and stops at that of one that has shrunk', async () => {
+    await f.rbd.create('rbd/disk', 4)
+    const [whole, range, into] = [
+      await f.rbd.open('rbd/disk'),
+      await f.rbd.open('rbd/disk'),
+      await f.rbd.open('rbd/disk')
+    ]
+    const writer = await (await f.connect()).rbd.open('rbd/disk', { writable: true })
+    await writer.resize(8)
+    await writer.write('headtail', { offset: 0 })
+    expect(await whole.read('utf8')).to.equal('headtail')
+    expect(await range.read({ offset: 6, length: 4, encoding: 'utf8' })).to.equal('il')
+    expect(await into.read({ into: Buffer.alloc(6), encoding: 'utf8' })).to.equal('headta')
+    await writer.resize(2, { allowShrink: true })
+    expect(await whole.read('utf8')).to.equal('he')
+  })
 })

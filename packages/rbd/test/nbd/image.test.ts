@@ -46,6 +46,14 @@ describe('serveNbd() on the test cluster', () => {
     expect(message).to.equal('TypeError: serveNbd(): options: expected an object, not 10809')
   })
 
+  it('serveNbd() without an address rejects with a TypeError, since every local user could connect to a port', async () => {
+    for (const options of [undefined, { writable: true }]) {
+      expect(await serveNbd(image, options as never).catch(String)).to.equal(
+        'TypeError: serveNbd(): option path: required, unless host or port is given'
+      )
+    }
+  })
+
   it('serveNbd() defaults to a read-only export on the loopback interface, even for a writable image', async () => {
     const { uri, address } = await serve(image)
     expect(uri).to.match(/^nbd:\/\/127\.0\.0\.1:\d+$/)

@@ -20,7 +20,7 @@ export const REP = { ack: 1, server: 2, info: 3, meta: 4 }
 export const REP_ERR = { unsup: 2 ** 31 + 1, invalid: 2 ** 31 + 3, unknown: 2 ** 31 + 6, tooBig: 2 ** 31 + 9 }
 export const CMD = { read: 0, write: 1, disc: 2, flush: 3, trim: 4, cache: 5, writeZeroes: 6, blockStatus: 7 }
 export const FLAG = { fua: 1, noHole: 2, df: 4, reqOne: 8, fastZero: 16 }
-export const ERR = { EPERM: 1, EIO: 5, EINVAL: 22, ENOSPC: 28, EOVERFLOW: 75, ENOTSUP: 95, ESHUTDOWN: 108 }
+export const ERR = { EPERM: 1, EIO: 5, EINVAL: 22, ENOSPC: 28, EOVERFLOW: 75, ENOTSUP: 95 }
 
 export const uint = (bytes: number, value: number | bigint): Buffer =>
   Buffer.from(value.toString(16).padStart(2 * bytes, '0'), 'hex')

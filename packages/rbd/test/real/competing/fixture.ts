@@ -7,9 +7,11 @@ import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/tes
 import { fixture } from '@cephwire/testing/fixture'
 import { expect } from 'chai'
 import { Librbd } from '../../model/librbd.js'
+import type { Socket } from 'node:net'
 import type { EntityAddr } from '@cephwire/codec'
 import type { Rados } from '@cephwire/rados'
 import type { Cluster, Release } from '@cephwire/testing/ceph'
+import type { Action } from '../../model/model.js'
 
 export const OSDS = 3
 
@@ -20,11 +22,23 @@ export interface Testbed {
   readonly rbd: Rbd
   /** Connects a client with a one-way delay in milliseconds for each OSD, and destroys it after the test. */
   readonly connectWithDelays: (delays: readonly number[]) => Promise<Rbd>
+  /** Resets the OSD connections of a client of `connectWithDelays()`. */
+  readonly resetConnections: (client: Rbd) => void
+  /** Kills the primary of an object of the pool `rbd`, and starts it again. */
+  readonly restartPrimary: (oid: string) => Promise<void>
+  /** Makes changes through librbd, which keeps its images open until the action `close`. */
+  readonly withLibrbd: (...actions: readonly Action[]) => Promise<unknown>
   /**
    * Asserts that librbd reads these snapshots, in this order, and then HEAD under the name ''. Also runs the check of
    * `rbd object-map check` on each.
    */
   readonly expectViews: (spec: string, views: ReadonlyMap<string, Buffer>) => Promise<void>
+}
+
+/** Returns the ID of the OSD at each address. */
+async function readOsdAddrs({ mon }: Rados): Promise<Map<string, number>> {
+  const { osds } = (await mon.command({ prefix: 'osd dump' })).json()
+  return new Map(osds.flatMap(({ osd, public_addrs }) => public_addrs.addrvec.map(({ addr }) => [addr, osd])))
 }
 
 const start = fixture(async (release: Release, defer) => {
@@ -40,16 +54,11 @@ const start = fixture(async (release: Release, defer) => {
   await rados.mon.command({ prefix: 'osd pool create', pool: 'rbd', pg_num: 32 })
   const rbd = new Rbd(rados)
   await rbd.initPool('rbd')
-  const { osds } = (await rados.mon.command({ prefix: 'osd dump' })).json()
-  const osdByAddr = new Map(
-    osds.flatMap(({ osd, public_addrs }) => public_addrs.addrvec.map(({ addr }) => [addr, osd]))
-  )
-  return { cluster, librbd, rbd, osdByAddr }
+  return { cluster, librbd, rados, rbd, osdByAddr: await readOsdAddrs(rados) }
 })
 
 /** Returns a connection that delays the bytes in both directions. */
-function dialWithDelay({ host, port }: EntityAddr, delay: number): Duplex {
-  const socket = dialTcp({ host, port, noDelay: true })
+function withDelay(socket: Socket, delay: number): Duplex {
   if (delay === 0) return socket
   // Timers of equal duration fire in the order in which they were set.
   const delayed = (deliver: () => unknown): void => void sleep(delay, undefined, { ref: false }).then(deliver)
@@ -68,6 +77,7 @@ function dialWithDelay({ host, port }: EntityAddr, delay: number): Duplex {
   socket.on('data', chunk => delayed(() => stream.push(chunk)))
   socket.on('end', () => delayed(() => stream.push(null)))
   socket.on('error', error => stream.destroy(error))
+  socket.on('close', () => socket.readableEnded || stream.destroy())
   return stream
 }
 
@@ -77,6 +87,7 @@ export function describeWithTestbed(title: string, declare: (testbed: Testbed) =
     describeWithCeph(`${title} (${release})`, { release, programs: ['ceph-mon', 'ceph-osd', 'python3-rbd'] }, () => {
       let shared: Awaited<ReturnType<typeof start>>
       const clients: Rados[] = []
+      const osdSockets = new WeakMap<Rbd, Set<Socket>>()
       before(async () => void (shared = await start(release)))
       afterEach(() => Promise.all(clients.splice(0).map(client => client.destroy())))
 
@@ -88,14 +99,29 @@ export function describeWithTestbed(title: string, declare: (testbed: Testbed) =
           return shared.rbd
         },
         async connectWithDelays(delays) {
-          const dial = (addr: EntityAddr): Duplex => {
-            const osd = shared.osdByAddr.get(`${addr.host}:${addr.port}`)
-            return dialWithDelay(addr, osd === undefined ? 0 : delays[osd]!)
+          const sockets = new Set<Socket>()
+          const dial = ({ host, port }: EntityAddr): Duplex => {
+            const socket = dialTcp({ host, port, noDelay: true })
+            if (shared.cluster.monHost.includes(`:${port}`)) return socket
+            sockets.add(socket.once('close', () => sockets.delete(socket)))
+            // A restarted OSD may have a port that is not known yet.
+            return withDelay(socket, delays[shared.osdByAddr.get(`${host}:${port}`) ?? 0]!)
           }
           const rados = await connect({ conf: shared.cluster.conf, dial })
           clients.push(rados)
-          return new Rbd(rados)
+          const rbd = new Rbd(rados)
+          osdSockets.set(rbd, sockets)
+          return rbd
         },
+        resetConnections: client => osdSockets.get(client)!.forEach(socket => socket.destroy()),
+        async restartPrimary(oid) {
+          const { cluster, rados } = shared
+          const placement = await rados.mon.command({ prefix: 'osd map', pool: 'rbd', object: oid, format: 'json' })
+          await cluster.restart(`osd.${placement.json<{ acting_primary: number }>().acting_primary}`, 'SIGKILL')
+          await (await rados.openPool('rbd')).stat(oid)
+          shared.osdByAddr = await readOsdAddrs(rados)
+        },
+        withLibrbd: (...actions) => shared.librbd.run({ actions, keepsOpen: true }),
         async expectViews(spec, views) {
           const found = await shared.librbd.inspect(spec, true)
           expect(found.map(({ name }) => name)).to.deep.equal([...views.keys()])

@@ -30,6 +30,16 @@ function shuffled<T>(items: readonly T[], random: Random): T[] {
   return items.map(() => left.splice(random.below(left.length), 1)[0]!)
 }
 
+/** The calls with which a client changes the image. */
+interface Changer {
+  write(data: Buffer, options: { readonly offset: number }): Promise<unknown>
+  createSnapshot(name: string): Promise<unknown>
+  removeSnapshot(name: string): Promise<unknown>
+}
+
+/** Roles of librbd. As the requester it forwards the changes of snapshots, and as the owner it runs the long operation. */
+const LIBRBD_ROLES = ['absent', 'the requester', 'the owner'] as const
+
 /** The expected content of an image. Its methods change both the image and the model. */
 class Model {
   readonly head: Buffer
@@ -42,7 +52,7 @@ class Model {
   }
 
   /** Writes a block into each of `count` random objects. Some blocks are zeros, which gives a sparsify something to do. */
-  async write(image: Image, count: number): Promise<void> {
+  async write(image: Changer, count: number): Promise<void> {
     const objects = shuffled([...Array(OBJECTS).keys()], this.random).slice(0, count)
     const writes = objects.map(object => {
       const offset = object * OBJECT_BYTES + this.random.below(2) * BLOCK_BYTES
@@ -53,18 +63,18 @@ class Model {
     await settleAll(writes)
   }
 
-  async createSnapshot(image: Image, name: string): Promise<void> {
+  async createSnapshot(image: Changer, name: string): Promise<void> {
     await image.createSnapshot(name)
     this.snapshots.set(name, Buffer.from(this.head))
   }
 
-  async removeSnapshot(image: Image, name: string): Promise<void> {
+  async removeSnapshot(image: Changer, name: string): Promise<void> {
     await image.removeSnapshot(name)
     this.snapshots.delete(name)
   }
 }
 
-const CHANGES: Record<string, (image: Image, model: Model) => Promise<void>> = {
+const CHANGES: Record<string, (image: Changer, model: Model) => Promise<void>> = {
   async writes(image, model) {
     for (let i = 0; i < OBJECTS / 4; i++) await model.write(image, 2)
   },
@@ -162,7 +172,8 @@ const pairs = [false, true]
 
 describeWithTestbed('A long operation beside a change', testbed => {
   for (const { isClone, operation, change, index } of sampled(pairs, 7)) {
-    it(`${operation} of ${isClone ? 'a clone' : 'an image'} beside ${change} leaves valid maps and a right backup (seed ${SEED})`, async () => {
+    const role = LIBRBD_ROLES[(index + Math.floor(index / 3) + SEED) % LIBRBD_ROLES.length]!
+    it(`${operation} of ${isClone ? 'a clone' : 'an image'} beside ${change} leaves valid maps and a right backup (librbd is ${role}, seed ${SEED})`, async () => {
       const random = createRandom(SEED * pairs.length + index)
       const spec = `rbd/pair${index}`
       const model = await createImage(testbed, spec, isClone, random)
@@ -172,11 +183,22 @@ describeWithTestbed('A long operation beside a change', testbed => {
       }
       const [image, other] = [await open(), await open()]
       // Another client forwards its change to the owner of the lock, or asks for the lock to write.
-      const changer = random.below(2) === 0 ? image : other
+      const ours = random.below(2) === 0 ? image : other
+      const librbd: Changer = {
+        write: (data, options) => ours.write(data, options),
+        createSnapshot: snapshot => testbed.withLibrbd({ type: 'createSnapshot', image: spec, snapshot }),
+        removeSnapshot: snapshot => testbed.withLibrbd({ type: 'removeSnapshot', image: spec, snapshot })
+      }
+      const changer = role === 'the requester' ? librbd : ours
+      if (role === 'the owner') {
+        const requests = [{ type: 'write', offset: 0, length: 1, tag: 0 }] as const
+        await testbed.withLibrbd({ type: 'write', image: spec, requests, isConcurrent: false })
+        model.head[0] = 1
+      }
       const reader = await testbed.rbd.open(spec)
       const kept = SNAPSHOTS.filter(name => change !== REMOVAL || !REMOVED.includes(name))
       await OPERATIONS[operation]!({ image, reader, model, kept, change: () => CHANGES[change]!(changer, model) })
-      await Promise.all([image.close(), other.close()])
+      await Promise.all([image.close(), other.close(), testbed.withLibrbd({ type: 'close', image: spec })])
       await model.createSnapshot(reader, 'last')
       await expectBackup(testbed, spec, model)
       await testbed.expectViews(spec, new Map([...model.snapshots, ['', model.head]]))
