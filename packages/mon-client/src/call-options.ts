@@ -9,9 +9,9 @@ export interface RequestOptions {
   /** Timeout in milliseconds; 0 for no limit. Default: the client's `commandTimeout`. */
   readonly timeout?: number | undefined
   /**
-   * Whether to resend the request if the session is lost before the reply. If true, the request is executed at least
-   * once, possibly twice. If false, it is executed at most once, and a lost session rejects it with
-   * MonOutcomeUnknownError. Default: true.
+   * Whether to resend the request if the session is lost before the reply. If true, the request may be executed twice. If false, a
+   * lost session rejects it with MonOutcomeUnknownError. Default: it is resent, unless it is a command that is unknown or whose
+   * repetition can do harm, such as `osd pool rm`.
    */
   readonly resend?: boolean | undefined
 }

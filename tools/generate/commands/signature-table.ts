@@ -1,5 +1,5 @@
 import { argumentsOf, commandsOf, repeats } from './signatures.js'
-import type { Argument, MergedArgument } from './signatures.js'
+import type { Argument, Command, MergedArgument } from './signatures.js'
 
 /*
   A line for each command that monitors of all releases run    read by packages/commands/src/builtin-signatures.ts
@@ -20,7 +20,7 @@ const DESCRIBE = '?get_command_descriptions'
 
 /** Generates the TypeScript table of the signatures that are common to all releases. */
 export function signatureTable(answers: ReadonlyMap<string, string>): string {
-  const common = commandsOf(answers).filter(({ releases, ofManager }) => releases.length === answers.size && !ofManager)
+  const common = commandsOf(answers).filter(command => isCommon(command, answers))
   const lines = common.map(command =>
     [
       `${command.readOnly ? '?' : ''}${command.prefix}`,
@@ -47,6 +47,21 @@ ${floats.join(',\n')}
 ]
 `
 }
+
+/** Generates the list of the prefixes of all releases, for packages/commands/src/effects.ts. */
+export function prefixTable(answers: ReadonlyMap<string, string>): string {
+  const others = commandsOf(answers).filter(command => !isCommon(command, answers))
+  return `/* Written by tools/generate/record-commands.mts from the descriptions of real monitors. */
+
+/** Prefixes of the commands that have no built-in signature. A question mark stands before those that need only read caps. */
+export const otherPrefixes = \`
+${others.map(({ prefix, readOnly }) => `${readOnly ? '?' : ''}${prefix}`).join('\n')}
+\`
+`
+}
+
+const isCommon = ({ releases, ofManager }: Command, answers: ReadonlyMap<string, string>): boolean =>
+  releases.length === answers.size && !ofManager
 
 function formOf({ forms, everywhere, everRequired }: MergedArgument): string {
   const values = new Set(forms.map(valueForm))

@@ -8,6 +8,7 @@ import { mayRetryDaemon } from '../daemon-progress.js'
 import { MonOutcomeUnknownError, MonSessionError, sanitize, TargetError } from '../errors.js'
 import { exchange } from '../session/mon-connection.js'
 import { commandReplyOf } from './command.js'
+import { errorAfterResend, isRepeatable } from './resend.js'
 import type { Clock, Message, OutgoingMessage } from '@cephwire/messenger'
 import type { DaemonConnector } from '../daemons/connection.js'
 import type { Daemon } from '../daemons/locate.js'
@@ -24,7 +25,7 @@ export interface DaemonCommand extends PreparedCommand {
   readonly encode: () => OutgoingMessage
   /** Resolves when the located daemon is replaced, as in a manager failover. Default: polls `locate`. */
   readonly replaced?: ((signal: AbortSignal) => Promise<void>) | undefined
-  /** Whether to resend the command if the connection drops before the reply. Default: true. */
+  /** Whether to resend the command if the connection drops before the reply. Default: if it is repeatable. */
   readonly resend?: boolean | undefined
 }
 
@@ -39,8 +40,8 @@ const RELOCATE_INTERVAL_MS = 10_000
  * the daemon disappears from the maps.
  *
  * @throws MonCommandError if the daemon returns an error
- * @throws MonOutcomeUnknownError if the connection drops with `resend: false`, or if the reply fails its integrity
- *   check
+ * @throws MonOutcomeUnknownError if the connection drops and the command is not resent, or if the reply fails its
+ *   integrity check
  * @throws TargetError, AuthError or the signal's reason
  */
 export async function tellDaemon(
@@ -49,7 +50,7 @@ export async function tellDaemon(
   progress: DaemonProgress,
   signal: AbortSignal
 ): Promise<CommandReply> {
-  for (;;) {
+  for (let isResend = false; ; isResend ||= progress.stage === 'lost') {
     const started = owner.clock.now()
     try {
       progress.stage = 'locating'
@@ -62,7 +63,8 @@ export async function tellDaemon(
     } catch (error) {
       signal.throwIfAborted()
       progress.failed(error)
-      if (!mayRetryDaemon(error)) throw error
+      if (!mayRetryDaemon(error))
+        throw isResend && command.resend === undefined ? errorAfterResend(error, command, command.operation) : error
     }
     await owner.clock.sleep(started + RETRY_INTERVAL_MS - owner.clock.now(), { signal })
   }
@@ -97,7 +99,7 @@ async function sendCommand(
   const reply = await exchange(own, { ...command.encode(), tid: TID }, isReply, signal, daemon.name).catch(
     (cause: unknown) => {
       // A corrupt reply suggests that the command has run. If the path corrupts every reply, each retry would run it once more.
-      const once = command.resend === false || cause instanceof FrameIntegrityError
+      const once = !(command.resend ?? isRepeatable(command)) || cause instanceof FrameIntegrityError
       throw once ? new MonOutcomeUnknownError(command.operation, { cause }) : cause
     }
   )

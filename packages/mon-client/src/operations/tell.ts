@@ -6,6 +6,7 @@ import { parseTellTarget } from './tell-target.js'
 import { isTransient, MonOutcomeUnknownError } from '../errors.js'
 import { exchange, openDedicatedConnection } from '../session/mon-connection.js'
 import { commandReplyOf, commandRequest, encodeTell, prepareCommand } from './command.js'
+import { errorAfterResend, isRepeatable } from './resend.js'
 import { lazyImport } from '../lazy-import.js'
 import * as daemons from './daemon-commands.js'
 import type { BytesLike } from '@cephwire/codec'
@@ -48,7 +49,7 @@ export interface Tell {
   readonly command: PreparedCommand
   readonly input: BytesLike | undefined
   readonly fsid: string
-  /** Whether to resend the command if the connection is lost before the reply. Default: true. */
+  /** Whether to resend the command if the connection is lost before the reply. Default: if it is repeatable. */
   readonly resend?: boolean | undefined
   readonly progress: DaemonProgress
 }
@@ -79,18 +80,24 @@ export async function tellMonitor(
 ): Promise<CommandReply> {
   const { command, resend, progress } = tell
   progress.daemon = `mon.${target.name}`
+  const operation = `tell ${progress.daemon} ${command.prefix}`
   for (let left = RETRIES; ; left--) {
+    const isResend = progress.mayHaveExecuted
     const started = init.clock.now()
     const stepTimeout = RETRY_INTERVAL_MS * TIMEOUT_BACKOFF ** (RETRIES - left)
     const reply = await attempt(target, init, { ...tell, stepTimeout }, signal, open).catch((cause: unknown) => {
       signal.throwIfAborted()
-      const forbidsResend = resend === false && progress.stage === 'sent'
+      const forbidsResend = progress.stage === 'sent' && !(resend ?? isRepeatable(command))
       progress.failed(cause)
       if (left > 0 && isTransient(cause) && !forbidsResend) return undefined
       if (!forbidsResend && !progress.mayHaveExecuted) throw cause
-      throw new MonOutcomeUnknownError(`tell ${progress.daemon} ${command.prefix}`, { cause })
+      throw new MonOutcomeUnknownError(operation, { cause })
     })
-    if (reply !== undefined) return commandReplyOf(decodeFront(MCommandReply, reply), reply.data, command)
+    try {
+      if (reply !== undefined) return commandReplyOf(decodeFront(MCommandReply, reply), reply.data, command)
+    } catch (error) {
+      throw isResend && resend === undefined ? errorAfterResend(error, command, operation) : error
+    }
     await init.clock.sleep(started + RETRY_INTERVAL_MS - init.clock.now(), { signal })
   }
 }

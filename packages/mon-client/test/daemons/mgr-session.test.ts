@@ -48,6 +48,24 @@ describe('Manager commands', () => {
     await cluster.destroy()
   })
 
+  for (const [path, caps] of [
+    ['at the manager', all],
+    ['through the monitors', { ...all, mon: 'allow service osd rw' }]
+  ] as const) {
+    it(`a positive errno of a module rejects, and the count of test-reweight resolves (${path})`, async () => {
+      for (const signature of ['crash post', 'osd test-reweight-by-pg']) {
+        const handler = () => ({ code: 22, status: 'malformed' })
+        cluster.commands.register({ signature, perm: 'rw', module: 'osd', flags: CommandFlag.Mgr, handler })
+      }
+      const client = await open(caps)
+      expect(await rejection(client.mgrCommand('crash post'), MonCommandError)).to.include({
+        code: 'EINVAL',
+        errno: -22
+      })
+      expect((await client.mgrCommand('osd test-reweight-by-pg')).code).to.equal(22)
+    })
+  }
+
   it('command() sends a manager command directly to the manager, in whatever form it is passed, even with minimal mon caps', async () => {
     register('osd purge name=id,type=CephInt', ({ args }) => `purged osd.${args.number('id')}`)
     const few = await open({ mon: 'profile rbd', mgr: 'allow *' })

@@ -51,6 +51,40 @@ describe('MonClient#command()', () => {
     ])
   })
 
+  it('after their only caller has given up, the descriptions are not requested from the next session', async () => {
+    const call = rejection(fake.client.command('osd pool create k8s 128', { timeout: 100 }), MonTimeoutError)
+    await fake.clock.advance(200)
+    await call
+    await fake.lose()
+    expect(sent()).to.deep.equal([])
+    fake.client.command('osd pool create k8s 128').catch(() => undefined)
+    await fake.lose()
+    expect(sent()).to.deep.equal([DESCRIBE])
+  })
+
+  it('a command that the cached descriptions lack has them fetched again, and goes out with its default format', async () => {
+    const creating = fake.client.command('osd pool create k8s 128')
+    await reply(JSON.stringify({ cmd1: { sig: create, help: '', flags: 0 } }))
+    await reply('')
+    await creating
+    fake.client.command({ prefix: 'crash ls' }).catch(() => undefined)
+    await reply(JSON.stringify({ cmd1: { sig: ['crash', 'ls'], help: '', flags: 0 } }))
+    expect(sent().slice(2)).to.deep.equal([DESCRIBE, '{"prefix":"crash ls","format":"json"}'])
+  })
+
+  it('command(), mgrCommand() and tell() send nothing if an argument selects more than it names', async () => {
+    const { client } = fake
+    const command = { prefix: 'auth export', entity: '' } as const
+    const calls = [command, JSON.stringify(command)].flatMap(cmd => [
+      client.command(cmd),
+      client.mgrCommand(cmd),
+      client.tell('mon', cmd)
+    ])
+    for (const error of await Promise.all(calls.map(call => rejection(call, InvalidCommandError))))
+      expect(error.argument).to.equal('entity')
+    expect(sent()).to.deep.equal([])
+  })
+
   it('command() keeps the order of the calls when an earlier command waits for the command descriptions', async () => {
     const later = { prefix: 'osd pool set', pool: 'k8s', var: 'size', val: '2' } as const
     for (const command of ['osd pool create k8s 128', later]) fake.client.command(command).catch(() => undefined)

@@ -127,6 +127,27 @@ describe('Pools and their snapshots', () => {
     expect(await taking).to.deep.equal({ epoch: 0 })
   })
 
+  const monday = (snapid: number) => ({ ...data, pool_snaps: [{ snapid, name: 'monday' }] })
+
+  it('after a lost reply, pools.removeSnapshot() spares a new snapshot of the same name, and succeeds', async () => {
+    const removing = pools().removeSnapshot(4, 'monday')
+    await reply('osd pool ls', [monday(1)])
+    await fake.lose()
+    await reply('osd pool ls', [monday(3)])
+    await reply('osd stat', { epoch: 9 })
+    expect(await removing).to.deep.equal({ epoch: 9 })
+    expect(commands().map(({ prefix }) => prefix)).not.to.include('osd pool rmsnap')
+  })
+
+  it('after a lost request, pools.removeSnapshot() sends it again while the snapshot is listed', async () => {
+    const removing = pools().removeSnapshot(4, 'monday')
+    await reply('osd pool ls', [monday(1)])
+    await fake.lose()
+    await reply('osd pool ls', [monday(1)])
+    await reply('osd pool rmsnap', 'removed pool data snap monday')
+    expect(await removing).to.deep.equal({ epoch: 0 })
+  })
+
   it('pools.create() sends one change, and succeeds if another client has created the pool meanwhile', async () => {
     const creating = pools().create('new')
     await reply('osd pool ls', [data])

@@ -199,6 +199,28 @@ describe('tellDaemon()', () => {
     expect(await error).to.include({ operation: 'tell osd.0 version', cause: failed })
   })
 
+  const drops: Attempt = connection => void settle().then(() => connection.destroy(failed))
+
+  it('tellDaemon() does not resend a command that may do harm twice, but still retries a failed connect', async () => {
+    const script = new Script(failed, drops)
+    const error = rejection(script.tell({ prefix: 'client evict' }), MonOutcomeUnknownError)
+    await script.clock.advance(1000)
+    expect(await error).to.include({ cause: failed })
+    expect(script.opened).to.deep.equal([0, 1000])
+  })
+
+  it('tellDaemon() reports ENOENT as an unknown outcome only if the change was sent before', async () => {
+    for (const [first, kind] of [
+      [drops, MonOutcomeUnknownError],
+      [failed, MonCommandError]
+    ] as const) {
+      const script = new Script(first, replies(reply(-2)))
+      const error = rejection(script.tell({ prefix: 'config unset' }))
+      await script.clock.advance(1000)
+      expect(await error).to.be.instanceOf(kind)
+    }
+  })
+
   it('tellDaemon() does not resend a command whose reply failed its integrity check', async () => {
     const forged = new FrameIntegrityError('signature')
     const script = new Script(forged, connection => void settle().then(() => connection.destroy(forged)))
