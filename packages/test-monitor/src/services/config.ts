@@ -163,9 +163,9 @@ const checkConfig: CheckSub = (session, { next }) => {
   return state.version
 }
 
-/** Handles MGetConfig: replies with the effective options of an entity. */
+/** Handles MGetConfig: replies with the effective options of an entity. As in Ceph, the location of an OSD is not looked up. */
 const handleGetConfig = onMessage(MGetConfig, (session, { name, host }, message) => {
-  session.reply(message, MConfig, { config: valuesOf(session.monitor.cluster.state.config.effective(name, host)) })
+  session.reply(message, MConfig, { config: valuesOf(session.monitor.cluster.state.config.effectiveAt(name, host)) })
 })
 
 const WHO = 'name=who,type=CephString'

@@ -18,6 +18,7 @@ import { asJson, formatJson, formatTimespan, jsonLine } from '../../format.js'
 import { PACIFIC } from '../../state/initial-maps.js'
 import { buildMaps, MAX_MAPS } from './map-message.js'
 import { osdTree } from './osd-tree.js'
+import { placementCommands } from './placement.js'
 import { EPOCH, noMap, onMessage } from '../service.js'
 import { osdMetadata, versionCounts } from '../daemons.js'
 import type { Utime } from '@cephwire/codec'
@@ -217,6 +218,7 @@ export const osdService: Service = {
     read('osd versions', 'count OSDs by version', ({ cluster }) => ({
       output: versionCounts(cluster, countOsds(cluster.osdmap.map).up)
     })),
+    ...placementCommands,
     read('osd crush rule ls', 'list CRUSH rules', listRules),
     read(
       'osd crush rule dump name=name,type=CephString,goodchars=[A-Za-z0-9-_.],req=false',
