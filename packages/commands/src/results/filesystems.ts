@@ -91,7 +91,7 @@ export interface MdsInfo {
   addrs: AddressVector
   join_fscid: number
   export_targets: number[]
-  features: number
+  features: number | string
   flags: number
   compat: CompatSet
   laggy_since?: string

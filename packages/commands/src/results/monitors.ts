@@ -177,9 +177,10 @@ export interface MgrDump {
   active_addrs: AddressVector
   active_addr: string
   active_change: string
-  active_mgr_features: number
+  /** A mask of 64 bits, for `BigInt()`. */
+  active_mgr_features: number | string
   available: boolean
-  standbys: { gid: number; name: string; mgr_features: number; available_modules: MgrModule[] }[]
+  standbys: { gid: number; name: string; mgr_features: number | string; available_modules: MgrModule[] }[]
   modules: string[]
   available_modules: MgrModule[]
   /** URLs of the services that mgr modules provide, by module name. */

@@ -92,7 +92,7 @@ export interface OsdExtraInfo {
   down_stamp: string
   laggy_probability: number
   laggy_interval: number
-  features: number
+  features: number | string
   old_weight: number
   last_purged_snaps_scrub: string
   dead_epoch: number

@@ -142,6 +142,26 @@ describe('decodeCommandReply()', () => {
     expect(thrown(() => reply.json())).to.include({ code: 'ERR_STRING_TOO_LONG' })
   })
 
+  it('json() returns an integer above 2⁵³ as a string of its digits, and changes no other value', () => {
+    const output = String.raw`{"features":4540138322906710015,"ids":[-9223372036854775807,9007199254740991],"ratio":0.20000000298023224,"e":1e-1234567890123456,"text":"\" 4540138322906710015 "}`
+    expect(answer(0, '', output).json()).to.deep.equal({
+      features: '4540138322906710015',
+      ids: ['-9223372036854775807', 9007199254740991],
+      ratio: 0.20000000298023224,
+      e: 0,
+      text: '" 4540138322906710015 '
+    })
+  })
+
+  it('json() keeps the usage of a cluster above 8 PiB a number, and a quota exact', () => {
+    const output = '{"total_bytes": 11258999068426240, "stored":11258999068426241, "quota_bytes":9223372036854775807}'
+    expect(answer(0, '', output).json()).to.deep.equal({
+      total_bytes: 10 * 2 ** 50,
+      stored: 10 * 2 ** 50,
+      quota_bytes: '9223372036854775807'
+    })
+  })
+
   it('json() reads a bare inf or nan as null, and leaves strings alone', () => {
     const output = String.raw`{"a":inf,"b":[-inf, nan,-nan],"c":"x\":inf,\\","d": inf}`
     expect(answer(0, '', output).json()).to.deep.equal({ a: null, b: [null, null, null], c: 'x":inf,\\', d: null })
