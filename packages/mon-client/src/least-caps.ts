@@ -28,6 +28,7 @@ export const LEAST_CAPS = {
   'pools.createSelfManagedSnapshot()': ['osd rw'],
   'pools.removeSelfManagedSnapshot()': ['osd rw'],
   'pools.listSnapshots()': ['osd r'],
+  'getConfig({ entity: osd })': ['osd r'],
   'watch.osdmap()': ['osd r'],
   'watch.mgrmap()': ['mon r'],
   'watch.servicemap()': ['mon r'],

@@ -7,11 +7,11 @@ import {
   decodeFront,
   encodeMessage,
   MMonCommand,
+  MMonGetMap,
   MMonGetVersion,
   MMonGetVersionReply,
   MMonMap,
   MOSDMap,
-  MPing,
   MServiceMap,
   MStatfs,
   MStatfsReply
@@ -326,6 +326,17 @@ describe('MonClient with fake monitors', () => {
     })
   })
 
+  it('a client that is never idle still asks for the monmap every 20 s, which a monitor that was paused does not push', async () => {
+    await open()
+    fake.monmap = { ...fake.monmap, epoch: fake.monmap.epoch + 1 }
+    for (let i = 0; i < 8; i++) {
+      await fake.clock.advance(5000)
+      await fake.receive(unknown(9999))
+    }
+    expect(fake.client.monmap.epoch).to.equal(fake.monmap.epoch)
+    expect(fake.sent(MMonGetMap.type)).to.have.lengthOf(2)
+  })
+
   describe('statfs()', () => {
     const stats = { kb: 3n, kbUsed: 2n, kbAvail: 1n, numObjects: 4n }
     const reply = (): OutgoingMessage => ({
@@ -353,98 +364,49 @@ describe('MonClient with fake monitors', () => {
       expect(fake.connections).to.have.lengthOf(1)
     })
 
-    it('the timeout error of statfs() suggests missing caps, or a missing pool if a pool was specified', async () => {
+    /** Replies to the last three requests, with the given capacities. */
+    const report = (...capacities: bigint[]): Promise<void> =>
+      fake.receive(
+        ...fake
+          .sent(MStatfs.type)
+          .slice(-3)
+          .map(({ tid }, i) => ({
+            ...encodeMessage(MStatfsReply, { fsid: FSID, version: 1n, ...stats, kb: capacities[i]! }),
+            tid: tid!
+          }))
+      )
+
+    it("statfs() of a new pool does not return the cluster's usage, also while that changes, and waits for the pool's", async () => {
       await open()
-      for (const [options, likely] of [
-        [{}, /mon 'allow service pg r', or another monitor/],
-        [{ pool: 9n }, /mon 'allow service pg r', or there is no pool 9, or another monitor/]
-      ] as const) {
-        const waiting = rejection(fake.client.statfs({ ...options, timeout: 100 }), MonTimeoutError)
-        await fake.clock.advance(50)
-        await fake.receive(encodeMessage(MPing, { text: '{"mon_status":{"name":"a","state":"peon"}}' }))
-        await fake.clock.advance(2500)
-        expect(await waiting).to.include({ reason: 'caps', mayHaveExecuted: false })
-        expect((await waiting).hint).to.match(likely)
+      const result = fake.client.statfs({ pool: 9 })
+      for (const capacities of [
+        [100n, 100n, 100n],
+        [100n, 200n, 200n],
+        [200n, 60n, 200n]
+      ]) {
+        await settle()
+        await report(...capacities)
+        await fake.clock.advance(250)
       }
+      expect((await result).kb).to.equal(60)
     })
 
-    async function timeoutOf(call: (options: { timeout: number }) => Promise<unknown>): Promise<MonTimeoutError> {
-      const waiting = rejection(call({ timeout: 3000 }), MonTimeoutError)
+    it('statfs() of a pool that no manager reports times out, and says so', async () => {
+      await open()
+      fake.answerPings()
+      const waiting = rejection(fake.client.statfs({ pool: 9, timeout: 3000 }), MonTimeoutError)
+      await settle()
+      await report(100n, 100n, 100n)
       await fake.clock.advance(3000)
-      return waiting
-    }
-
-    it('after a reply to statfs(), a timeout names the monitors instead of its cap, and still names other caps', async () => {
-      await open()
-      fake.answerPings()
-      const answered = fake.client.statfs()
-      await fake.receive(reply())
-      await answered
-      const { reason, hint } = await timeoutOf(options => fake.client.statfs(options))
-      expect(reason).to.equal('slow')
-      expect(hint).to.include('another monitor has just failed')
-      expect(await timeoutOf(options => fake.client.getVersion('monmap', options))).to.include({ reason: 'caps' })
+      expect((await waiting).hint).to.include('no manager has reported pool 9 yet')
     })
 
-    it('a timeout after a failover does not blame a cap that the previous monitor has proved', async () => {
+    it('statfs() of a pool returns zeros at once in a cluster that has no statistics at all', async () => {
       await open()
-      const answered = fake.client.statfs()
-      await fake.receive(reply())
-      await answered
-      await fake.lose()
-      fake.answerPings()
-      expect(await timeoutOf(options => fake.client.statfs(options))).to.include({ reason: 'slow' })
-    })
-
-    it('after an update of a subscription, the timeout of another call does not blame the cap of that subscription', async () => {
-      await open()
-      fake.answerPings()
-      const waiting = fake.client.waitForMap('servicemap', 1)
-      await fake.receive(serviceMapOf(1))
-      await waiting
-      expect(await timeoutOf(options => fake.client.getVersion('monmap', options))).to.include({ reason: 'slow' })
-    })
-
-    it('an update of the osdmap subscription proves its cap, but the reply to getOsdMaps() does not', async () => {
-      await open()
-      fake.answerPings()
-      const waitForEpoch = (epoch: number): Promise<MonTimeoutError> =>
-        timeoutOf(options => fake.client.waitForMap('osdmap', epoch, options))
-      const waiting = fake.client.waitForMap('osdmap', 2)
-      const fetched = fake.client.getOsdMaps(1, 1, { kind: 'maps' })
+      const result = fake.client.statfs({ pool: 9 })
       await settle()
-      await fake.receive(fullMapOf(1, 0))
-      await fetched
-      const afterReply = await waitForEpoch(9)
-      await fake.receive(fullMapOf(2, 0))
-      await waiting
-      const afterUpdate = await waitForEpoch(9)
-      expect([afterReply.reason, afterUpdate.reason]).to.deep.equal(['caps', 'slow'])
-      expect(afterReply.hint).to.include('osd r')
-    })
-
-    it('an osdmap update that overtakes an empty reply to getOsdMaps() proves its cap', async () => {
-      await open()
-      fake.answerPings()
-      const waiting = fake.client.waitForMap('osdmap', 2)
-      const fetched = fake.client.getOsdMaps(8, 9, { kind: 'maps' })
-      await settle()
-      await fake.receive(fullMapOf(2, 0))
-      await fake.receive(encodeMessage(MOSDMap, { ...NO_OSDMAPS, newestMap: 2 }))
-      await Promise.all([waiting, fetched])
-      expect(await timeoutOf(options => fake.client.waitForMap('osdmap', 9, options))).to.include({ reason: 'slow' })
-    })
-
-    it('the second reply to two equal calls of getOsdMaps() proves no cap, although no call waits for it', async () => {
-      await open()
-      fake.answerPings()
-      const waiting = timeoutOf(options => fake.client.waitForMap('osdmap', 9, options))
-      const fetched = [1, 2].map(() => fake.client.getOsdMaps(1, 1, { kind: 'maps' }))
-      await settle()
-      await fake.receive(fullMapOf(1, 0))
-      await Promise.all(fetched)
-      await fake.receive(fullMapOf(1, 0))
-      expect(await waiting).to.include({ reason: 'caps' })
+      await report(0n, 0n, 0n)
+      expect((await result).kb).to.equal(0)
     })
   })
 

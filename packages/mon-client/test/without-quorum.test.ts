@@ -61,4 +61,32 @@ describe('A client whose monitors lose their quorum', () => {
     await run(mon.close())
     expect((await report).done).to.equal(true)
   })
+
+  /** Lets the client return to a monitor that has no quorum, and answers from its old state as Ceph's do. */
+  async function returnToStaleMonitor(): Promise<void> {
+    for (const { faults } of world.cluster.monitors) faults.set({ staleReads: true })
+    loseQuorum()
+    world.network.reset()
+    await world.clock.advance(1000)
+    expect(mon.state).to.equal('have_session')
+  }
+
+  for (const prefix of ['health', 'status', 'df', 'versions'] as const) {
+    it(`${prefix} does not return the old state of a monitor without a quorum`, async () => {
+      await returnToStaleMonitor()
+      const error = await run(rejection(mon.command({ prefix }, { timeout: 2500 }), MonTimeoutError))
+      expect(error.reason).to.equal('no-quorum')
+    })
+  }
+
+  it('health is asked again when the quorum is back, and fsid is answered meanwhile', async () => {
+    await returnToStaleMonitor()
+    const health = mon.command({ prefix: 'health' })
+    expect((await run(mon.command('fsid'))).text()).to.include(mon.fsid)
+    const sessions = world.network.connections.length
+    world.cluster.state.health.set('AFTER_OUTAGE', { severity: 'HEALTH_WARN', summary: 'new' })
+    for (const monitor of world.cluster.monitors) monitor.joinQuorum()
+    expect((await run(health)).json().checks).to.have.property('AFTER_OUTAGE')
+    expect(world.network.connections).to.have.lengthOf(sessions)
+  })
 })

@@ -2,7 +2,7 @@ import { readSync } from 'node:fs'
 import { systemClock } from '@cephwire/messenger'
 import { ConfigError } from '../errors.js'
 
-/** Describes where the client's secret key comes from. The object never contains the key itself. */
+/** Describes where the client's secret key comes from. Paths are absolute. The object never contains the key itself. */
 export type KeySource =
   /**
    * A key that was passed as a string. Only `loadCredentials()` can read the key, and it needs the original `KeySource`

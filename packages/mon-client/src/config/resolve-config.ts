@@ -1,6 +1,6 @@
 import { hostname } from 'node:os'
 import { NIL_UUID, redactKeys } from '@cephwire/codec/internal'
-import { copyData, copyOptions, homeDirectory, programDataDirectory } from '@cephwire/internal'
+import { copyOptions, homeDirectory, programDataDirectory } from '@cephwire/internal'
 import { settingError } from '../errors.js'
 import {
   defaultMonClientOptions,
@@ -16,6 +16,7 @@ import { inlineKey, keyFromStdin } from './key-source.js'
 import { withoutInvalidItems } from './mon-host.js'
 import { keepSecure } from './ms-mode.js'
 import { optionType, unknownOptionText } from './option-names.js'
+import { ConfigOrigin } from './origin.js'
 import { clusterNameOf, DEFAULT_CONF_PATHS, findCephConf, splitPaths } from './files.js'
 import { DEFAULT_DNS_SRV_NAME, monitorsOfSections } from './resolve-monitors.js'
 import { resolveSettings } from './settings.js'
@@ -41,7 +42,7 @@ export interface ResolvedConfig extends MonClientSettings {
    * host, up to the first dot.
    */
   readonly host: string
-  /** Path of the ceph.conf that was read, if any. */
+  /** Absolute path of the ceph.conf that was read, if any. */
   readonly confFile: string | undefined
   readonly keySource: KeySource
   readonly monitorSource: MonitorSource
@@ -72,14 +73,22 @@ export interface ResolvedConfig extends MonClientSettings {
  * @throws the signal's reason if it is aborted
  */
 export async function resolveConfig(options: MonClientOptions = {}, env?: Environment): Promise<ResolvedConfig> {
-  options = copyOptions(options, monClientOptionKinds)
+  return (await resolveWithOrigin(copyOptions(options, monClientOptionKinds), env)).config
+}
+
+/** Does the same as {@link resolveConfig} for options that have been copied, and also returns the origin of the configuration. */
+export async function resolveWithOrigin(
+  options: MonClientOptions,
+  givenEnv?: Environment
+): Promise<{ readonly config: ResolvedConfig; readonly origin: ConfigOrigin }> {
   verifyOptions(options)
   options.signal?.throwIfAborted()
-  env = copyData(env) ?? options.env ?? process.env
+  const origin = new ConfigOrigin(givenEnv ?? options.env ?? process.env, options.parent?.origin)
+  const { env } = origin
   const overrides = await collectOverrides(options, env)
   const entity = resolveEntity(overrides)
   const warnings = warningsOf(overrides)
-  const { conf, tried, denied, cluster } = readConf(overrides, entity, env, warnings)
+  const { conf, tried, denied, cluster } = readConf(overrides, entity, origin, warnings)
   const values = new ConfigValues({
     overrides,
     conf,
@@ -88,16 +97,16 @@ export async function resolveConfig(options: MonClientOptions = {}, env?: Enviro
     warnings
   })
   const settings = resolveSettings(options, values)
-  const key = await resolveKey(values, options.signal)
+  const key = await resolveKey(values, origin, options.signal)
   const monitors = resolveMonitorSource(values, conf, tried)
   if (denied !== undefined && monitors.source === 'default') throw denied
   const fsid = resolveFsid(values, monitors)
   const auth = resolveAuthMethods(values, monitors, key)
-  return {
+  const config = {
     entity: entity.value,
     cluster: cluster.value,
     host: shortHostname(env),
-    confFile: conf?.file,
+    confFile: conf?.file === undefined ? undefined : origin.absolute(conf.file),
     keySource: key.value,
     monitorSource: monitors.value,
     fsid: fsid?.value === NIL_UUID ? undefined : fsid?.value,
@@ -115,6 +124,7 @@ export async function resolveConfig(options: MonClientOptions = {}, env?: Enviro
     warnings,
     ...settings.settings
   }
+  return { config, origin }
 }
 
 const isTrue = (value = ''): boolean => parseBoolean(value) === true
@@ -184,19 +194,21 @@ function resolveEntity(overrides: readonly ConfigOverride[]): Sourced<ConfigEnti
 function readConf(
   overrides: readonly ConfigOverride[],
   entity: Sourced<ConfigEntity>,
-  env: Environment,
+  origin: ConfigOrigin,
   warnings: string[]
 ): ConfSearch & { readonly cluster: Sourced<string> } {
   const last = (option: string): ConfigOverride | undefined => overrides.findLast(o => o.option === option)
   const given = last('conf')
   const named = last('cluster')
   const start = named?.value ?? defaultMonClientOptions.cluster
-  const meta = { variables: metaVariables(entity.value, start, env), option: (): undefined => undefined }
+  const meta = { variables: metaVariables(entity.value, start, origin.env), option: (): undefined => undefined }
   // As in Ceph, only a file from -c has to exist. But a mistyped CEPH_CONF must not lead to the monitors that DNS names.
   const isRequired = given !== undefined && (given.source !== 'CEPH_CONF' || last('mon_host') === undefined)
   const search = isTrue(last('no_config_file')?.value)
     ? { conf: undefined, tried: [] }
-    : findCephConf(given?.value ?? DEFAULT_CONF_PATHS, { source: given?.source, isRequired, warnings }, meta)
+    : findCephConf(given?.value ?? DEFAULT_CONF_PATHS, { source: given?.source, isRequired, warnings }, meta, path =>
+        origin.readConf(path)
+      )
   if (named !== undefined) return { cluster: { value: named.value, source: named.source }, ...search }
   // As in Ceph, a file passed with -c implies the cluster name, but a file passed in CEPH_CONF does not.
   const file = given === undefined || given.source === 'CEPH_CONF' ? undefined : search.conf?.file
@@ -224,17 +236,22 @@ function metaVariables({ type, id, name }: ConfigEntity, cluster: string, env: E
  * Selects the key source with the highest precedence. Within one source, `key` wins over `keyfile` and `keyfile` over
  * `keyring`, as in Ceph.
  */
-async function resolveKey(values: ConfigValues, signal?: AbortSignal): Promise<WithPrecedence<KeySource>> {
+async function resolveKey(
+  values: ConfigValues,
+  origin: ConfigOrigin,
+  signal?: AbortSignal
+): Promise<WithPrecedence<KeySource>> {
   const { option, value, source, precedence } = values.highestPrecedence('key', 'keyfile', 'keyring') ?? NO_KEYRING
   const bare = values.highestPrecedence('key', 'keyfile')
-  const key = bare && (await bareKey(bare.option, bare.value, signal))
+  const key = bare && (await bareKey(bare.option, bare.value, origin, signal))
   if (option !== 'keyring') return { value: key!, source, precedence }
-  return { value: { kind: 'keyring', paths: splitPaths(value), ...(key && { fallback: key }) }, source, precedence }
+  const paths = splitPaths(value).map(path => origin.absolute(path))
+  return { value: { kind: 'keyring', paths, ...(key && { fallback: key }) }, source, precedence }
 }
 
-async function bareKey(option: string, value: string, signal?: AbortSignal): Promise<KeySource> {
+async function bareKey(option: string, value: string, origin: ConfigOrigin, signal?: AbortSignal): Promise<KeySource> {
   if (option === 'key') return inlineKey(value)
-  return value === '-' ? inlineKey(await keyFromStdin(signal)) : { kind: 'keyfile', path: value }
+  return value === '-' ? inlineKey(await keyFromStdin(signal)) : { kind: 'keyfile', path: origin.absolute(value) }
 }
 
 const NO_KEYRING = { option: 'keyring', value: '', source: 'default', precedence: 0 } as const

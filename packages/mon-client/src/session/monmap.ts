@@ -1,17 +1,22 @@
+import { isDeepStrictEqual } from 'node:util'
 import { formatEntityAddrvec, msgr2Addr, sameEntityAddr } from '@cephwire/codec'
 import { resolveMonitors } from '../config/resolve-monitors.js'
 import { ConfigError, FsidMismatchError, MonSessionError, TargetError } from '../errors.js'
 import { decodeMonMap } from './mon-session.js'
-import { monitorsOfMonMap, nameInMonMap, targetsOf } from './targets.js'
+import { monitorsOfMonMap, nameInMonMap, targetsOf, unionOfTargets } from './targets.js'
 import type { Utime } from '@cephwire/codec'
 import type { MonMap } from '@cephwire/maps'
 import type { Message } from '@cephwire/messenger'
+import type { NamedMonitor } from '../config/monitors.js'
+import type { ParentClient } from '../config/origin.js'
 import type { ResolvedConfig } from '../config/resolve-config.js'
 import type { DnsError } from '../errors.js'
 import type { MonTarget } from './targets.js'
 
 /** Offset that sorts a monitor after every priority that a monmap can contain. */
 const LOWEST_PRIORITY_OFFSET = 0x1_0000
+
+const last = (target: MonTarget): MonTarget => ({ ...target, priority: target.priority + LOWEST_PRIORITY_OFFSET })
 
 /** A new monmap, with the message that carried it. */
 export interface MonMapChange {
@@ -28,6 +33,7 @@ type MonMapConfig = Pick<ResolvedConfig, 'msMode' | 'targetRank' | 'monitorSourc
 export class MonMapKeeper {
   readonly #config: MonMapConfig
   readonly #changed: (change: MonMapChange) => void
+  readonly #inherited: readonly NamedMonitor[]
   #monmap: MonMap | undefined
   /** Whether the session's monitor sent a monmap older than the client's. */
   #isOlder = false
@@ -37,8 +43,10 @@ export class MonMapKeeper {
   /**
    * Creates a tracker that has no monmap yet.
    * @param changed callback that receives each new monmap
+   * @param parent the client from which this one is derived. Its monitors are tried after the configured ones, if those are the same.
    */
-  constructor(config: MonMapConfig, changed: (change: MonMapChange) => void) {
+  constructor(config: MonMapConfig, changed: (change: MonMapChange) => void, parent?: ParentClient) {
+    this.#inherited = parent && isDeepStrictEqual(parent.monitorSource, config.monitorSource) ? parent.monitors : []
     this.#config = config
     this.#changed = changed
   }
@@ -138,7 +146,8 @@ export class MonMapKeeper {
       onProgress: ({ monitors, errors }) => onProgress?.(this.prioritize(targetsOf(monitors, msMode)), errors)
     })
     const targets = targetsOf(monitors, msMode)
-    if (targets.length > 0) return this.prioritize(targets)
+    const inherited = targetsOf(this.#monmap === undefined ? this.#inherited : [], msMode).map(last)
+    if (targets.length > 0) return unionOfTargets(this.prioritize(targets), inherited)
     const found = monitors.map(({ addrs }) => formatEntityAddrvec(addrs)).join(', ')
     const problem = `which mode ${msMode} (${sources['msMode']!}) cannot use`
     // Another mode would give up the encryption that was requested.
@@ -156,11 +165,7 @@ export class MonMapKeeper {
     if (targetRank === undefined || this.#monmap === undefined) return targets
     const known = monitorsOfMonMap(this.#monmap).flatMap(({ addrs }) => addrs)
     const isKnown = ({ addr }: MonTarget): boolean => known.some(other => sameEntityAddr(other, addr))
-    return targets.map(target =>
-      isKnown(target) && !this.#hasTargetRank(target)
-        ? { ...target, priority: target.priority + LOWEST_PRIORITY_OFFSET }
-        : target
-    )
+    return targets.map(target => (isKnown(target) && !this.#hasTargetRank(target) ? last(target) : target))
   }
 
   /**

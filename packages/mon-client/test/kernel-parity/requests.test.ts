@@ -3,6 +3,7 @@ import {
   decodeFront,
   MMonCommand,
   MMonCommandAck,
+  MMonGetOSDMap,
   MMonGetVersion,
   MMonGetVersionReply,
   MMonSubscribe,
@@ -125,7 +126,7 @@ describe('Kernel parity: requests', () => {
   it('the client ignores the reply to an aborted request and does not resend the request (kernel: finish_generic_request)', async () => {
     const abort = new AbortController()
     const cancelled = rejection(client.command('fsid', { signal: abort.signal }))
-    const other = client.command('status')
+    const other = client.command('version')
     await peers.settle()
     const [first, second] = peers.inboxOf(MMonCommand.type)
     abort.abort(new Error('not wanted any more'))
@@ -228,7 +229,8 @@ describe('Kernel parity: requests', () => {
     void client.statfs({ pool: 3n }).catch(() => undefined)
     await peers.settle()
     const fronts = peers.inboxOf(MStatfs.type).map(({ message }) => hex(message.front))
-    expect(fronts).to.deep.equal([`${PAXOS}${FSID_HEX}00`, `${PAXOS}${FSID_HEX}010300000000000000`])
+    const whole = `${PAXOS}${FSID_HEX}00`
+    expect(fronts).to.deep.equal([whole, whole, `${PAXOS}${FSID_HEX}010300000000000000`, whole])
     const silent = rejection(client.statfs({ timeout: 5000 }), MonTimeoutError)
     expect(await run(silent)).to.include({ operation: 'statfs', mayHaveExecuted: false })
   })
@@ -324,7 +326,7 @@ describe('Kernel parity: requests', () => {
     await peers.settle()
     expect(bytes()).to.deep.equal(first)
     expect(peers.inbox.map(({ message }) => message.type)).to.deep.equal([
-      ...[MMonSubscribe, MMonSubscribe].map(({ type }) => type),
+      ...[MMonSubscribe, MMonGetOSDMap, MMonSubscribe].map(({ type }) => type),
       ...[MMonCommand, MMonCommand, MMonCommand].map(({ type }) => type)
     ])
     expect(peers.connection.monitor).not.to.equal(monitor)

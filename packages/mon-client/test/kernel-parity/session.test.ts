@@ -1,5 +1,5 @@
 import { AuthMethodRejectedError, parseAuthEntity, ServiceId, TicketStore } from '@cephwire/auth'
-import { decodeFront, MAuth, MMonCommand, MMonGetMap, MMonSubscribe } from '@cephwire/messages'
+import { decodeFront, MAuth, MMonCommand, MMonGetMap, MMonGetOSDMap, MMonSubscribe } from '@cephwire/messages'
 import { defaultMonClientOptions, kernelHuntingOptions, MonClientClosedError } from '@cephwire/mon-client'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
@@ -94,7 +94,7 @@ describe('Kernel parity: sessions', () => {
     expect(inbox()).to.deep.equal([`${MMonGetMap.type}@20000`])
     peers.inbox.length = 0
     await peers.clock.advance(1)
-    expect(inbox()).to.deep.equal([...opening(30_000), `${MMonSubscribe.type}@30000`])
+    expect(inbox()).to.deep.equal([...opening(30_000), `${MMonGetOSDMap.type}@30000`, `${MMonSubscribe.type}@30000`])
     expect(peers.subscribed.at(-1)).to.deep.equal(['config 0', 'monmap 2'])
     await options.return()
   })
@@ -230,7 +230,7 @@ describe('Kernel parity: sessions', () => {
     const following = (async () => {
       for await (const status of client.watchState()) if (status.state === 'have_session') opened.push(status.globalId)
     })()
-    const commands = [client.command('fsid'), client.command('status')]
+    const commands = [client.command('fsid'), client.command('version')]
     await peers.settle()
     peers.inbox.length = 0
     peers.network.reset()
@@ -239,6 +239,7 @@ describe('Kernel parity: sessions', () => {
       `${MAuth.type} 0`,
       `${MAuth.type} 0`,
       `${MMonSubscribe.type} 0`,
+      `${MMonGetOSDMap.type} 0`,
       `${MMonSubscribe.type} 0`,
       `${MMonCommand.type} 1`,
       `${MMonCommand.type} 2`

@@ -93,7 +93,7 @@ describe('blocklistAdd()', () => {
       operation: `blocklisting ${ADDR}`,
       timeout: 5000,
       mayHaveExecuted: true,
-      reason: 'caps'
+      reason: 'slow'
     })
   })
 

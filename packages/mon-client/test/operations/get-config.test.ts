@@ -2,6 +2,7 @@ import { CodecError } from '@cephwire/codec'
 import { decodeFront, encodeMessage, MConfig, MGetConfig } from '@cephwire/messages'
 import { connect } from '@cephwire/mon-client'
 import { createTestCluster } from '@cephwire/test-monitor'
+import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { getConfigRequest } from '../../src/operations/get-config.js'
 import { received } from '../support/monmaps.js'
@@ -48,5 +49,27 @@ describe('MonClient#getConfig()', () => {
     expect(await client.getConfig({ entity: 'osd.0' })).to.be.instanceOf(Map)
     await client.close()
     await cluster.destroy()
+  })
+
+  it("getConfig() of an OSD matches masks against the OSD's place in the CRUSH map", async () => {
+    const cluster = await createTestCluster({ monitors: 1, osds: 1 })
+    const client = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
+    await client.command({ prefix: 'config set', who: 'osd/root:default', name: 'osd_max_backfills', value: '7' })
+    const options = await client.getConfig({ entity: 'osd.0' })
+    await client.close()
+    await cluster.destroy()
+    expect(options.get('osd_max_backfills')).to.equal('7')
+  })
+
+  it('getConfig() of an OSD asks a key that may not look up the device class to pass it', async () => {
+    const cluster = await createTestCluster({ monitors: 1, osds: 1 })
+    const { keyText: key } = cluster.addEntity('client.x', { caps: { mon: 'allow command fsid' } })
+    const client = await connect({ monHost: cluster.monHost, name: 'client.x', key })
+    const error = await rejection(client.getConfig({ entity: 'osd.0' }))
+    const options = await client.getConfig({ entity: 'osd.0', deviceClass: 'ssd' })
+    await client.close()
+    await cluster.destroy()
+    expect(error.message).to.match(/EACCES: .*'allow service osd r': pass deviceClass/)
+    expect(options).to.be.instanceOf(Map)
   })
 })

@@ -201,10 +201,10 @@ describe('MonClient#log() on a test cluster', () => {
     expect(world.clock.now() - began).to.be.below(2000)
   })
 
-  it('the timeout error of log() has mayHaveExecuted: true, and names only the cap that no reply has proved', async () => {
+  it('the timeout error of log() has mayHaveExecuted: true, and names the cap to write, which no command can test', async () => {
     const error = await world.clock.run(rejection(logAs('client.reader', 'allow r'), MonTimeoutError))
-    expect(error).to.include({ mayHaveExecuted: true, reason: 'caps' })
-    expect(error.hint).to.include("mon 'allow service log w'")
+    expect(error).to.include({ mayHaveExecuted: true, reason: 'slow' })
+    expect(error.hint).to.include("either the key lacks the caps mon 'allow service log w'")
   })
 })
 

@@ -104,26 +104,6 @@ describe('waitForMap()', () => {
     expect(fake.subscribed).to.deep.equal(['monmap 2', 'mgrmap 7', 'mgrmap 0 once'])
   })
 
-  it('a waitForMap() timeout hints at the caps that the map requires', async () => {
-    fake.answerPings()
-    for (const [map, caps] of [
-      ['osdmap', 'osd r, allow service mon r'],
-      ['fsmap', 'mds r, allow service mon r'],
-      ['mdsmap.3', 'mds r, allow service mon r'],
-      ['mgrmap', 'mon r']
-    ] as const) {
-      const waiting = rejection(fake.client.waitForMap(map, 7, { timeout: 3000 }), MonTimeoutError)
-      await fake.clock.advance(3000)
-      const { operation, reason, hint, mayHaveExecuted } = await waiting
-      expect({ operation, reason, mayHaveExecuted }).to.deep.equal({
-        operation: `${map} of epoch 7`,
-        reason: 'caps',
-        mayHaveExecuted: false
-      })
-      expect(hint).to.include(`mon 'allow service ${caps}'`)
-    }
-  })
-
   it('a waitForMap() timeout of an mdsmap says that the caps may hide the file system', async () => {
     fake.answerPings()
     const maps = ['mdsmap', 'mdsmap.3', 'fsmap'] as const

@@ -28,7 +28,7 @@ describe('A command whose reply is lost', () => {
     perm,
     flags,
     handler: () => {
-      if (++executions === 1) for (const connection of [...world.network.connections]) connection.reset()
+      if (++executions === 1) world.network.reset()
       return { code: executions === 1 ? 0 : code }
     }
   })
@@ -100,7 +100,7 @@ describe('A command whose reply is lost', () => {
       ...losingFirstReply('osd create'),
       handler: () => ({ output: `${++executions}` })
     })
-    for (const connection of [...world.network.connections]) connection.reset()
+    world.network.reset()
     while (mon.state !== 'hunting') await world.clock.advance(1)
     expect((await world.clock.run(mon.command('osd create'))).text()).to.equal('1')
   })

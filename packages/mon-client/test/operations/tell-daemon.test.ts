@@ -30,7 +30,7 @@ function detailsOf(progress: DaemonProgress): Partial<MonTimeoutInit> {
   const pingResult = { status: { name: 'a', state: 'leader' } }
   return {
     mayHaveExecuted: facts.mayHaveExecuted,
-    ...explainTimeout(facts, { monitor: 'a', attempts: [], pingResult })
+    ...explainTimeout(facts, { monitor: 'a', attempts: [], pingResult, missingCaps: facts.hints?.caps ?? [] })
   }
 }
 
@@ -216,6 +216,8 @@ describe('tellDaemon()', () => {
     ] as const) {
       const script = new Script(first, replies(reply(-2)))
       const error = rejection(script.tell({ prefix: 'config unset' }))
+      await script.clock.advance(0)
+      await settle()
       await script.clock.advance(1000)
       expect(await error).to.be.instanceOf(kind)
     }

@@ -25,7 +25,11 @@ const calls: readonly ((client: MonClient) => Promise<unknown>)[] = [
   client => client.statfs(),
   client => firstUpdate(options => client.watch.osdmap(options)),
   client => firstUpdate(options => client.watch.kv('elections/', options)),
-  client => client.log('an entry')
+  client => client.log('an entry'),
+  client => client.command({ prefix: 'health' }),
+  client => client.command({ prefix: 'config-key set', key: 'elections/key', val: `${performance.now()}` }),
+  client => client.command(`config set client.nobody rados_osd_op_timeout ${Math.ceil(performance.now())}`),
+  client => client.command('osd set noout').then(() => client.command('osd unset noout'))
 ]
 
 for (const release of releasesUnderTest()) {
@@ -59,7 +63,7 @@ for (const release of releasesUnderTest()) {
       }
     }
 
-    it(`reads, new watchers and log entries are all answered through ${ELECTIONS} elections, over msgr2 and msgr1`, async () => {
+    it(`reads, ordinary changes, new watchers and log entries are all answered through ${ELECTIONS} elections, over msgr2 and msgr1`, async () => {
       const elected = new AbortController()
       async function repeat(call: () => Promise<unknown>): Promise<number> {
         let answers = 0

@@ -52,13 +52,13 @@ describe('explainTimeout()', () => {
       expect(explain(hints, pingResult())).to.deep.equal(silence)
     })
 
-    it('explainTimeout() reports "caps" with the required caps and any alternative cause', () => {
-      const hint = "monitors do not reply to a client without the caps mon 'allow service mon r'"
-      const failure = 'or another monitor has just failed (see ceph quorum_status)'
-      expect(explain({ caps: ['mon r'] }, pingResult())).to.deep.equal({ reason: 'caps', hint: `${hint}, ${failure}` })
-      expect(explain({ caps: ['mon r'], otherwise: 'there is no pool 9' }, pingResult())).to.deep.equal({
+    it('explainTimeout() reports "caps" only for caps that the monitor has refused', () => {
+      const facts = request({ caps: ['mon r', 'osd r'] })
+      const session = { monitor: 'a', attempts: [], pingResult: pingResult() }
+      expect(explainTimeout(facts, session)).to.include({ reason: 'slow' })
+      expect(explainTimeout(facts, { ...session, missingCaps: ['osd r'] })).to.deep.equal({
         reason: 'caps',
-        hint: `${hint}, or there is no pool 9, ${failure}`
+        hint: "monitors do not reply to a client without the caps mon 'allow service osd r'"
       })
     })
 

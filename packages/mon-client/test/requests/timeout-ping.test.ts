@@ -26,6 +26,7 @@ class Harness {
   }
   readonly explainer = new TimeoutPing(this.session, {
     clock: { now: () => this.now },
+    caps: { test: () => undefined, missing: () => [] },
     pingAll: (timeout, signal) => {
       this.pings.push(`ping all ${timeout}`)
       this.signal = signal

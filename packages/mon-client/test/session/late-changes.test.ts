@@ -213,7 +213,7 @@ describe('Changes on a path that stalls', () => {
     it('manager commands move to a new connection when theirs has been silent for two minutes', async () => {
       stall(200_000)
       await run(rejection(setInMgr('first'), MonTimeoutError))
-      await run(setInMgr('second', { timeout: 100_000 }))
+      await run(setInMgr('second', { timeout: 100_000, resend: true }))
       expect(values).to.deep.equal(['zero', 'second'])
       await world.clock.advance(200_000)
     })

@@ -112,3 +112,27 @@ describe('A client without cephx', () => {
     })
   }
 })
+
+describe('A client whose sessions are dropped as soon as they have opened', () => {
+  it("the replies to the client's own requests are no progress, so it backs off", async () => {
+    const world = await SmallWorld.start(1, {}, [0.25, 0.25])
+    const client = await world.clock.run(world.connect())
+    // On each session, this watcher asks for the version of the config-key store.
+    await world.clock.run(client.watch.kv('app/').next())
+    let sessions = 0
+    const dropping = (async () => {
+      for await (const { state } of client.watchState()) {
+        if (state !== 'have_session') continue
+        sessions++
+        await world.clock.sleep(2)
+        world.network.reset()
+      }
+    })()
+    await world.clock.advance(2000)
+    sessions = 0
+    await world.clock.advance(1000)
+    await world.clock.run(Promise.all([client.destroy(), dropping]))
+    await world.end()
+    expect(sessions).to.be.within(1, 10)
+  })
+})

@@ -130,7 +130,13 @@ export class RequestIssuer {
     const { prefix, work, resend, input, output } = command
     const token = `${prefix.replace(' ', '-')}-${++this.#tokens}`
     const { call, expected } = this.#optionsFor(client, command)
-    const options = { ...call, ...(input === 0 ? {} : { input: new Uint8Array(input) }), ...(resend ? {} : { resend }) }
+    // The client does not know these commands, so by default it resends the read and not the writes.
+    const isDefault = resend === (prefix === 'sim read') && this.#tokens % 2 === 0
+    const options = {
+      ...call,
+      ...(input === 0 ? {} : { input: new Uint8Array(input) }),
+      ...(isDefault ? {} : { resend })
+    }
     const issued = this.#init.ledger.issue(
       {
         name: 'command',

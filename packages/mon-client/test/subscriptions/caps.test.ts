@@ -1,10 +1,11 @@
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { MonCommandError } from '@cephwire/mon-client'
+import { MessageType } from '@cephwire/messages'
+import { MonCommandError, MonTimeoutError } from '@cephwire/mon-client'
 import { NOTHING, SmallWorld } from '../support/small-world.js'
-import type { MonClient } from '@cephwire/mon-client'
+import type { MonClient, WaitOptions } from '@cephwire/mon-client'
 
-describe('Caps check for watchers', () => {
+describe('The test of caps', () => {
   let world: SmallWorld
   let client: MonClient
 
@@ -65,5 +66,40 @@ describe('Caps check for watchers', () => {
     world.cluster.state.log.append('at last')
     await world.clock.advance(1000)
     expect((await next).value).to.include({ msg: 'at last' })
+  })
+
+  const calls: readonly (readonly [name: string, caps: string, call: (options: WaitOptions) => Promise<unknown>])[] = [
+    ['getVersion()', 'mon r', options => client.getVersion('osdmap', options)],
+    ['statfs()', 'pg r', options => client.statfs(options)],
+    ["waitForMap('osdmap')", 'osd r', options => client.waitForMap('osdmap', 9999, options)],
+    ["waitForMap('fsmap')", 'mds r', options => client.waitForMap('fsmap', 9999, options)]
+  ]
+  for (const [name, caps, call] of calls) {
+    const timeout = (): Promise<MonTimeoutError> => world.clock.run(rejection(call({ timeout: 3000 }), MonTimeoutError))
+
+    it(`the timeout of ${name} has the reason "caps" if the monitor refuses ${caps}`, async () => {
+      await connectWith("allow command 'fsid'")
+      const { reason, hint } = await timeout()
+      expect(reason).to.equal('caps')
+      expect(hint).to.include(`mon 'allow service ${caps}`)
+    })
+
+    it(`the timeout of ${name} does not blame a key with all caps, also as its first call`, async () => {
+      await connectWith('allow *')
+      world.cluster.monitor('a').faults.set({ silentTypes: [MessageType.MonGetVersion, MessageType.Statfs] })
+      expect((await timeout()).reason).to.equal('slow')
+    })
+  }
+
+  it('a cap that was taken from the key is named after the next session has begun', async () => {
+    await connectWith('allow r')
+    await world.clock.run(client.statfs())
+    const admin = await world.clock.run(world.connect())
+    await world.clock.run(
+      admin.command({ prefix: 'auth caps', entity: 'client.x', caps: ['mon', 'allow service mon r'] })
+    )
+    await world.clock.run(admin.close())
+    world.network.reset()
+    expect(await world.clock.run(rejection(client.statfs({ timeout: 3000 })))).to.include({ reason: 'caps' })
   })
 })

@@ -19,7 +19,7 @@ export interface Model<T = unknown> {
   resumed(): Model<T> | undefined
 }
 
-/** Error for a watcher that yields an earlier state, as only a monitor that has dropped out of the quorum may cause. */
+/** Error for a watcher whose first update predates the call that opened it. */
 export class OutdatedError extends Error {}
 
 /** A kind of watcher that yields a part of the cluster's state. */
@@ -31,8 +31,6 @@ interface View<T> {
   actual(update: T, before: string | undefined): string
   /** Returns the version of an update. Absent for a watcher that cannot resume. */
   version?(update: T): number | bigint
-  /** Whether the messages have no version, so that the client cannot recognize an outdated one. */
-  readonly isUnversioned?: true
 }
 
 interface Position {
@@ -60,7 +58,6 @@ function stateModel<T>(history: History, createView: () => View<T>, from?: Posit
       while (index < states.length && view.expected(states[index]!) !== text) index++
       const isOld = index === states.length && states.some(state => view.expected(state) === text)
       if (isOld && at.text === undefined) throw new OutdatedError(`begins with ${text}, which is outdated`)
-      if (isOld && view.isUnversioned === true) throw new OutdatedError(`goes back from ${at.text} to ${text}`)
       if (index === states.length) throw new Error(`${text} matches no state since ${view.expected(states[at.index]!)}`)
       at = { index, text, ...(version === undefined ? {} : { version }) }
     },
@@ -147,8 +144,7 @@ const configView = view({
   name: 'config',
   open: (watch, options) => watch.config(options),
   expected: state => state.option,
-  actual: options => options.get(CONFIG_OPTION)!,
-  isUnversioned: true
+  actual: options => options.get(CONFIG_OPTION)!
 })
 
 const mgrmapView = view({
