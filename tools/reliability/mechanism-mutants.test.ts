@@ -16,6 +16,46 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     tests: ['test/session/late-changes.test.ts', 'leaves a stopped monitor within 3 s']
   },
   {
+    what: 'not resending a harmful command',
+    fault: 'After a lost reply, osd pool rm would destroy a new pool of that name.',
+    file: 'mon-client/src/requests/requests.ts',
+    code: 'isRepeatable?.() ?? true',
+    instead: 'true',
+    tests: ['test/operations/resend.test.ts', 'does not resend osd create']
+  },
+  {
+    what: 'distrusting a reply that precedes the proof of a quorum',
+    fault: 'A monitor outside the quorum tells a returning client HEALTH_OK.',
+    file: 'mon-client/src/requests/requests.ts',
+    code: 'pending.request.needsQuorum === true',
+    instead: 'false',
+    tests: ['test/without-quorum.test.ts', 'does not return the old state']
+  },
+  {
+    what: 'holding the configuration until the proof of a quorum',
+    fault: 'A monitor outside the quorum sends its old configuration, which has no version.',
+    file: 'mon-client/src/core.ts',
+    code: 'if (this.#quorum.isProven) return',
+    instead: 'return',
+    tests: ['test/session/quorum-proof.test.ts', 'is never applied']
+  },
+  {
+    what: 'asking for the monmap on a busy session',
+    fault: 'A monitor that learns a monmap by probing tells no subscriber.',
+    file: 'mon-client/src/core.ts',
+    code: 'this.subscriptions.refreshMonMap()',
+    instead: '',
+    tests: ['test/core.test.ts', 'still asks for the monmap']
+  },
+  {
+    what: "counting only a caller's reply as progress",
+    fault: 'A monitor that drops each session after one reply would be dialled 200 times a second.',
+    file: 'mon-client/src/requests/requests.ts',
+    code: 'pending.request.background !== true',
+    instead: 'true',
+    tests: ['test/session/reconnect.test.ts', 'are no progress']
+  },
+  {
     what: 'detection of a hung monitor',
     fault: 'A monitor whose disk hangs acks keepalives and serves nothing.',
     file: 'mon-client/src/session/liveness.ts',

@@ -6,7 +6,6 @@ import { settingError } from './errors.js'
 import type { OptionKinds, WrongOption } from '@cephwire/internal'
 import type { Complete, Features, Optional } from '@cephwire/codec'
 import type { Clock, Dial, MessengerLimits } from '@cephwire/messenger'
-import type { ParentClient } from './config/origin.js'
 
 /** Connection modes. The names are those of the kernel client's `ms_mode` mount option. `legacy` is msgr1. */
 export const MsMode = {
@@ -152,8 +151,8 @@ export interface MonClientOptions {
    * host must not get the same numbers. Default: based on node:crypto.
    */
   readonly random?: (() => number) | undefined
-  /** @internal The client from which this one is derived: see inheritOptions(). */
-  readonly parent?: ParentClient | undefined
+  /** @internal The `ParentClient` from which this client is derived: see inheritOptions(). */
+  readonly parent?: object | undefined
 }
 
 /** Default client options. They match Ceph's src/common/options/global.yaml.in, except for the two timeouts. */

@@ -345,7 +345,8 @@ describe('the API conventions in @cephwire/test-monitor', () => {
     get: plain(it => it.get('global', 'x')),
     set: plain(it => it.set('global', 'x', 'y')),
     remove: plain(it => it.remove('global', 'x')),
-    effective: plain(it => it.effective(entity))
+    effective: plain(it => it.effective(entity)),
+    ...internal('effectiveAt')
   })
 
   ofState('configKey', {

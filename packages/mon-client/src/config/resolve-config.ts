@@ -16,7 +16,7 @@ import { inlineKey, keyFromStdin } from './key-source.js'
 import { withoutInvalidItems } from './mon-host.js'
 import { keepSecure } from './ms-mode.js'
 import { optionType, unknownOptionText } from './option-names.js'
-import { ConfigOrigin } from './origin.js'
+import { ConfigOrigin, parentOf } from './origin.js'
 import { clusterNameOf, DEFAULT_CONF_PATHS, findCephConf, splitPaths } from './files.js'
 import { DEFAULT_DNS_SRV_NAME, monitorsOfSections } from './resolve-monitors.js'
 import { resolveSettings } from './settings.js'
@@ -83,7 +83,7 @@ export async function resolveWithOrigin(
 ): Promise<{ readonly config: ResolvedConfig; readonly origin: ConfigOrigin }> {
   verifyOptions(options)
   options.signal?.throwIfAborted()
-  const origin = new ConfigOrigin(givenEnv ?? options.env ?? process.env, options.parent?.origin)
+  const origin = new ConfigOrigin(givenEnv ?? options.env ?? process.env, parentOf(options)?.origin)
   const { env } = origin
   const overrides = await collectOverrides(options, env)
   const entity = resolveEntity(overrides)
