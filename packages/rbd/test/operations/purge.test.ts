@@ -1,5 +1,6 @@
 import { expect } from 'chai'
 import { openImageCtx } from '../../src/core/image-ctx.js'
+import { withLock } from '../../src/lock/maintenance.js'
 import { purgeSnapshots } from '../../src/operations/snapshots.js'
 import { KiB, useFixture } from '../support/fixture.js'
 
@@ -24,7 +25,8 @@ describe('Image#purgeSnapshots() beside another client', () => {
         isRemoved = true
       }
       const beforeSend = (): Promise<void> | undefined => (hasBegun && !isRemoved ? (removed ??= remove()) : undefined)
-      await purgeSnapshots({ ...ctx, pool: f.pool.with({ beforeSend }) }, { progress: () => void (hasBegun = true) })
+      const progress = (): void => void (hasBegun = true)
+      await withLock(ctx, {}, locked => purgeSnapshots({ ...locked, pool: f.pool.with({ beforeSend }) }, { progress }))
       expect([isRemoved, await image.listSnapshots()]).to.deep.equal([true, []])
     })
   }

@@ -30,9 +30,9 @@ export interface Testbed {
   readonly withLibrbd: (...actions: readonly Action[]) => Promise<unknown>
   /**
    * Asserts that librbd reads these snapshots, in this order, and then HEAD under the name ''. Also runs the check of
-   * `rbd object-map check` on each.
+   * `rbd object-map check` on each, unless `checksMaps` is false.
    */
-  readonly expectViews: (spec: string, views: ReadonlyMap<string, Buffer>) => Promise<void>
+  readonly expectViews: (spec: string, views: ReadonlyMap<string, Buffer>, checksMaps?: boolean) => Promise<void>
 }
 
 /** Returns the ID of the OSD at each address. */
@@ -122,8 +122,8 @@ export function describeWithTestbed(title: string, declare: (testbed: Testbed) =
           shared.osdByAddr = await readOsdAddrs(rados)
         },
         withLibrbd: (...actions) => shared.librbd.run({ actions, keepsOpen: true }),
-        async expectViews(spec, views) {
-          const found = await shared.librbd.inspect(spec, true)
+        async expectViews(spec, views, checksMaps = true) {
+          const found = await shared.librbd.inspect(spec, checksMaps)
           expect(found.map(({ name }) => name)).to.deep.equal([...views.keys()])
           for (const { name, content, isFlagged } of found) {
             expect(content.equals(views.get(name)!), `${spec}@${name} has the bytes of the model`).to.equal(true)
