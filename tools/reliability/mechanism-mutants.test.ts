@@ -139,7 +139,7 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     what: 'diagnosis of timeouts',
     fault: 'Monitors do not reply without a quorum or without caps.',
     file: 'mon-client/src/requests/timers.ts',
-    code: 'this.#actions.ping()',
+    code: 'this.#actions.ping(pending)',
     instead: 'void 0',
     tests: ['test/requests/requests.test.ts', 'ping the monitor one second before']
   },
