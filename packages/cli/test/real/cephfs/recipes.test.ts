@@ -120,10 +120,12 @@ for (const release of releasesUnderTest()) {
         await expectDenied('provisioner', [
           'auth get-key client.admin',
           'fs subvolume rm a data --group_name csi',
-          'fs subvolume rm a ../csi/data --group_name tenants',
           'fs subvolume authorize a shop admin --group_name tenants --access_level rw',
           'fs subvolume authorize a shop tenant-eve --group_name tenants --access_level "*, allow r"'
         ])
+        // Cephwire sends no name that is a path, so Ceph's own tool tries the caps.
+        const escape = `${envOf('provisioner').CEPH_ARGS} fs subvolume rm a ../csi/data --group_name tenants`
+        expect((await cluster.ceph(escape.split(' '))).stderr).to.include('EACCES')
       }
     )
   })
