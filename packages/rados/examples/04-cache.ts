@@ -8,8 +8,7 @@ const MAX_AGE_MS = 30_000
 // The cache holds the promise, so that an invalidation also discards a read that is in flight.
 let cached: { value: Promise<string>; expires: number } | undefined
 
-const watch = pool.watch('settings')
-await watch.ready()
+const watch = await pool.watch('settings')
 const listening = (async () => {
   // A `{ kind: 'gap' }` event after an interruption invalidates the cache too.
   while ((await watch.next()).done !== true) cached = undefined
@@ -25,8 +24,7 @@ function read(): Promise<string> {
 
 console.log(await read())
 await pool.writeFull('settings', 'green')
-const { timedOut } = await pool.notify('settings', 'changed') // resolves even if a watcher has not replied
-if (timedOut.length > 0) console.error(`${timedOut.length} caches may be stale`)
+await pool.notify('settings', 'changed') // rejects if a watcher has not replied
 console.log(await read())
 
 await watch.close()

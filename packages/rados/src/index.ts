@@ -44,6 +44,7 @@ export type { ListOptions } from './list.js'
 export { ObjectLock } from './object-lock.js'
 export type { LockOptions } from './object-lock.js'
 export type { Locker, LockInfo } from './cls-lock.js'
+export { NotifyTimeoutError } from './notify.js'
 export type { NotifyOptions, NotifyReply, NotifyResult } from './notify.js'
 export type { SendGuard, SnapContext } from './objecter/op.js'
 export type {

@@ -6,12 +6,13 @@
 
   The MonClient is closed only if this client owns it, and last: in-flight calls need it for osdmaps and connections.
 */
+import { Errno } from '@cephwire/codec'
 import { closeOrDestroy, ProcessHold, raceSignal, readOptions, systemClock } from '@cephwire/internal'
 import { RadosCalls } from './calls.js'
-import { closedError } from './errors.js'
+import { closedError, RadosError } from './errors.js'
 import { opKinds } from './pool-options.js'
 import type { MonClient } from '@cephwire/mon-client'
-import type { ErrorFactory } from './errors.js'
+import type { ErrorFactory, ObjectRef } from './errors.js'
 import type { Objecter } from './objecter/objecter.js'
 import type { OpOwner } from './objecter/op.js'
 import type { OpOptions } from './pool-options.js'
@@ -53,6 +54,9 @@ export function joinRequest(
   }
 }
 
+/** Number of write streams that `close()` can name. A server may abandon any number of them, so the rest are only counted. */
+const MAX_NAMED_STREAMS = 64
+
 /** Tracks the in-flight calls, locks and watches of a Rados client, and implements its `close()` and `destroy()`. */
 export class Lifecycle implements OpOwner {
   readonly calls = new RadosCalls()
@@ -62,6 +66,8 @@ export class Lifecycle implements OpOwner {
   readonly #objecter: Objecter
   readonly #ownMon: MonClient | undefined
   readonly #resources = new Set<Resource>()
+  /** The write streams that hold data which only their `end()` stores: their number, and the objects of some. */
+  readonly #unended = { count: 0, refs: new Set<ObjectRef>() }
   #detached: Promise<void> | undefined
   #closed: Promise<void> | undefined
   #destroyed: Promise<void> | undefined
@@ -79,13 +85,24 @@ export class Lifecycle implements OpOwner {
     return () => void this.#resources.delete(resource)
   }
 
+  /** Makes `close()` report the loss of a write stream's data, until the returned function is called once. */
+  holdData(ref: ObjectRef): () => void {
+    const unended = this.#unended
+    unended.count++
+    if (unended.refs.size < MAX_NAMED_STREAMS) unended.refs.add(ref)
+    return () => {
+      unended.count--
+      unended.refs.delete(ref)
+    }
+  }
+
   abortResources(error: ErrorFactory): void {
     for (const resource of [...this.#resources]) resource.abort(error)
   }
 
   /**
    * Drains in-flight calls, releases locks and watches, and closes the client.
-   * @throws the signal's reason; the error of a lock that could not be released
+   * @throws the signal's reason; the error of a lock that could not be released; ECANCELED for a stream that was not ended
    */
   async close(options: CloseOptions): Promise<void> {
     const isFirst = this.#closed === undefined
@@ -104,9 +121,21 @@ export class Lifecycle implements OpOwner {
     const released = await Promise.allSettled([...this.#resources].map(({ release }) => release()))
     // If close() was cut short by destroy(), unreleased locks are expected and not reported.
     const failed = this.isDestroyed ? undefined : released.find(result => result.status === 'rejected')
+    const lost = this.isDestroyed ? undefined : this.#lossOfStreams()
     await this.#detach()
     await this.#ownMon?.close()
+    if (lost !== undefined) throw lost
     if (failed !== undefined) throw failed.reason
+  }
+
+  /** Returns the error for the data of unended streams. It is not stored, since a broken upload would overwrite its retry. */
+  #lossOfStreams(): RadosError | undefined {
+    const { count, refs } = this.#unended
+    if (count === 0) return undefined
+    const [ref = { pool: '', oid: '' }] = refs
+    const streams = count === 1 ? 'a write stream' : `${count} write streams`
+    const what = `The last data of ${streams} was not stored: call end() or destroy() on each before close()`
+    return new RadosError(Errno.ECANCELED, ref, what, { mayHaveExecuted: true })
   }
 
   destroy(): Promise<void> {

@@ -1,11 +1,9 @@
 import { invalidType, outOfRange } from '@cephwire/internal'
 import { Errno, utimeToMillis } from '@cephwire/codec'
-import { PoolFlag } from '@cephwire/maps'
 import { PoolDeletedError, RadosError } from './errors.js'
 import type { PgPool } from '@cephwire/maps'
 import type { PoolSnapshot } from '@cephwire/mon-client'
 import type { ObjectRef } from './errors.js'
-import type { SnapContext } from './objecter/op.js'
 
 /** A snapshot name (string) or ID (bigint or number). A string is always a name, even `'8'`. */
 export type SnapshotRef = string | bigint | number
@@ -48,24 +46,6 @@ export function findSnapshot(pool: SnapshotHost, snapshot: SnapshotRef): PoolSna
 export function snapshotId(pool: SnapshotHost, snapshot: SnapshotRef): bigint {
   const wanted = nameOrId(snapshot)
   return typeof wanted === 'string' ? findSnapshot(pool, wanted).id : wanted
-}
-
-/**
- * Resolves the snapshot ID for a rollback. An OSD deletes an object that is rolled back to a removed snapshot, and
- * reports success. So IDs are checked against the osdmap too, except for self-managed snapshots, which the osdmap does
- * not list.
- */
-export function rollbackId(
-  pool: SnapshotHost & { readonly view: { readonly snapContext?: SnapContext | undefined } },
-  snapshot: SnapshotRef
-): bigint {
-  const wanted = nameOrId(snapshot)
-  const flags = pool.pgPool?.flags ?? 0n
-  // The osdmap may be older than the pool's first self-managed snapshot.
-  const isSelfManaged =
-    (flags & PoolFlag.POOL_SNAPS) === 0n &&
-    ((flags & PoolFlag.SELFMANAGED_SNAPS) !== 0n || pool.view.snapContext !== undefined)
-  return isSelfManaged && typeof wanted === 'bigint' && wanted > 0n ? wanted : findSnapshot(pool, wanted).id
 }
 
 /**

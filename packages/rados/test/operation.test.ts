@@ -27,6 +27,41 @@ describe('compound ops and the output of writes', () => {
     expect(() => reading.mayFail(() => writing as never)).to.throw(TypeError, 'op.mayFail()')
   })
 
+  it('two chains from one op are both refused, and nothing is sent', async () => {
+    const { pool } = await f.open()
+    await pool.writeFull('a', 'old')
+    const base = pool.writeOp('a').assertExists()
+    for (const branch of [base.writeFull('new'), base.remove()])
+      expect(await rejection(branch.run()))
+        .to.be.instanceOf(TypeError)
+        .and.to.match(/new op.*statements/)
+    expect(await f.stored('a')).to.equal('old')
+  })
+
+  it('a guard in a statement applies to a chain that follows it', async () => {
+    const { pool } = await f.open()
+    const op = pool.writeOp('none')
+    op.assertExists()
+    expect(await rejection(op.writeFull('new').setXattr('k', 'v').run())).to.include({ code: 'ENOENT' })
+  })
+
+  it('awaiting an op throws, and the op can still be run', async () => {
+    const { pool } = await f.open()
+    const op = pool.writeOp('a').writeFull('new')
+    expect(await rejection(Promise.resolve<unknown>(op)))
+      .to.be.instanceOf(TypeError)
+      .and.to.match(/op\.run\(\)/)
+    await op.run()
+    expect(await f.stored('a')).to.equal('new')
+  })
+
+  it('a read op is refused if a class method in it has written, since the OSD drops the data', async () => {
+    const { pool } = await f.open()
+    await pool.writeFull('a', 'old')
+    const error = await rejection(pool.readOp('a').read().exec('test', 'store', 'new').run())
+    expect(error).to.include({ code: 'EINVAL', mayHaveExecuted: true })
+  })
+
   it('steps that are added in statements of their own are executed, and their results are returned', async () => {
     const { pool } = await f.open()
     const writing = pool.writeOp('steps')

@@ -144,4 +144,19 @@ describe('write streams', () => {
     await s.time.advance(1000)
     expect(await s.time.run(s.pool.read('a', 'utf8'))).to.equal('old')
   })
+
+  it('a write stream that a full pool may refuse stores no chunk behind a refused one', async () => {
+    const stream = s.pool.with({ full: 'try' }).createWriteStream('a', { chunkBytes: CHUNK_BYTES })
+    const failure = rejection(finished(stream))
+    stream.write(CONTENT.subarray(0, CHUNK_BYTES))
+    await s.time.advance(1000)
+    s.primary.faults = { errno: Errno.ENOSPC }
+    stream.write(CONTENT.subarray(CHUNK_BYTES, 2 * CHUNK_BYTES))
+    await s.time.advance(15)
+    s.primary.faults = {}
+    stream.end(CONTENT.subarray(2 * CHUNK_BYTES))
+    expect(await s.time.run(failure)).to.include({ code: 'ENOSPC' })
+    await s.time.advance(1000)
+    expect((await s.time.run(s.pool.stat('a'))).size).to.equal(CHUNK_BYTES)
+  })
 })

@@ -31,3 +31,10 @@ export const outputs = (pool: Pool, writes: boolean): Promise<Buffer>[] => [
   // @ts-expect-error: the call may be a write
   pool.exec('a', 'c', 'm', '', { writes })
 ]
+
+export const outputOfMaybeWrite = (pool: Pool, writes: true | undefined): Promise<Buffer> =>
+  // @ts-expect-error: the call may be a write
+  pool.exec('a', 'c', 'm', '', { writes })
+
+export const bytesOfMaybeRead = (pool: Pool, writes: false | undefined): Promise<Buffer> =>
+  pool.exec('a', 'c', 'm', '', { writes })

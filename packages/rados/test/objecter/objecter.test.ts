@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
+import { Errno } from '@cephwire/codec'
 import { dialTcp, socketTransport } from '@cephwire/messenger'
 import { remoteAddr } from '@cephwire/messenger/accept'
 import { connect as connectToMonitors } from '@cephwire/mon-client'
@@ -115,6 +116,23 @@ describe('Objecter', () => {
       .and.include({ code: 'ERR_CEPH_RADOS_OUTCOME_UNKNOWN' })
     one.osd(0).faults = {}
     expect(text(await pool.read('a'))).to.equal('x')
+    await rados.close()
+    await one.destroy()
+  })
+
+  it('a write whose resend is refused may have been executed, and one that is refused at once has not', async () => {
+    const one = await createTestMonitor({ osds: 1 })
+    one.state.osdmap.addPool('data', { size: 1, pgNum: 1 })
+    const dial: typeof dialTcp = (...args) => {
+      if (one.osd(0).faults.dropReplyEvery === 1) one.osd(0).faults = { errno: Errno.EPERM }
+      return dialTcp(...args)
+    }
+    const rados = await connect({ monHost: one.monHost, key: one.adminKey, dial })
+    const pool = await rados.openPool('data')
+    await pool.writeFull('a', '')
+    one.osd(0).faults = { dropReplyEvery: 1, errno: Errno.EIO }
+    for (const mayHaveExecuted of [true, false])
+      expect(await rejection(pool.append('a', 'x'))).to.include({ code: 'EPERM', mayHaveExecuted })
     await rados.close()
     await one.destroy()
   })

@@ -56,6 +56,37 @@ for (const release of releasesUnderTest()) {
       expect(await pool.read('truncated', 'latin1')).to.equal('ab\0\0XY')
     })
 
+    it('rollback() to a pool snapshot that another client has just removed fails, and keeps the object', async () => {
+      await cluster.ask('osd pool create rolled 1 1')
+      const other = await connect({ conf: cluster.conf })
+      const rolled = await rados!.openPool('rolled')
+      await rolled.writeFull('a', 'old')
+      await rolled.createSnapshot('monday')
+      await rolled.writeFull('a', 'new')
+      const elsewhere = await other.openPool('rolled')
+      await elsewhere.removeSnapshot('monday')
+      await elsewhere.stat('a').finally(() => other.close())
+      expect(await rejection(rolled.rollback('a', 'monday'))).to.include({ code: 'ENOENT' })
+      expect(await rolled.read('a', 'utf8')).to.equal('new')
+    })
+
+    it('an empty writeFull() creates an object that only a snapshot holds', async () => {
+      await cluster.ask('osd pool create emptied 1 1')
+      const emptied = await rados!.openPool('emptied')
+      await emptied.writeFull('a', 'old')
+      await emptied.createSnapshot('monday')
+      await emptied.remove('a')
+      await emptied.writeFull('a', '')
+      expect(await emptied.stat('a')).to.include({ size: 0 })
+    })
+
+    it('a read op is refused if a class method in it has written, and resolves if it has only read', async () => {
+      await pool.writeFull('counted', 'data')
+      const reading = (method: string) => pool.readOp('counted').read('utf8').exec('hello', method).run()
+      expect((await reading('say_hello')).results[0]).to.equal('data')
+      expect(await rejection(reading('turn_it_to_11'))).to.include({ code: 'EINVAL', mayHaveExecuted: true })
+    })
+
     it('a write with an older truncation does not extend the object beyond the newer truncation', async () => {
       await withView(pool, { truncation: { seq: 3, size: 4n } }).write('late', 'abcd')
       await withView(pool, { truncation: { seq: 2, size: 8n } }).write('late', 'WXYZ', { offset: 2 })

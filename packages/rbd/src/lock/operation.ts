@@ -12,7 +12,7 @@ import { bindImageCtx, refreshImageCtx } from '../core/image-ctx.js'
 import { objectMapOid } from '../core/object-map.js'
 import { waitFor } from '../core/wait.js'
 import { HandedOver, MAX_BLOCK_MS, ObjectWalker } from './object-walk.js'
-import { NOTIFY_TIMEOUT_MS, notifyMessage, NotifyOp } from './watch-notify.js'
+import { NOTIFY_OPTIONS, NOTIFY_TIMEOUT_MS, notifyMessage, NotifyOp } from './watch-notify.js'
 import type { Locker, OpOptions, Pool, WriteOp } from '@cephwire/rados'
 import type { BulkOptions } from '../core/bulk.js'
 import type { Header } from '../core/header.js'
@@ -253,8 +253,5 @@ export async function notifyHeaderUpdate(
   { signal, timeout }: OpOptions
 ): Promise<void> {
   const update = encode(notifyMessage, { op: NotifyOp.HeaderUpdate })
-  await ignoreErrno(
-    'ENOENT',
-    pool.notify(headerOid(header.id), update, { signal, timeout, replyTimeout: NOTIFY_TIMEOUT_MS })
-  )
+  await ignoreErrno('ENOENT', pool.notify(headerOid(header.id), update, { signal, timeout, ...NOTIFY_OPTIONS }))
 }

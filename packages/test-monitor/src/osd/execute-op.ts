@@ -216,7 +216,7 @@ function endOf({ pool, seed }: PgId, pgNum: number): HObject {
 function encodeReply(
   { state }: OpContext,
   op: MOSDOp,
-  { result, steps, version }: OpResult,
+  { result, steps, version, isModified }: OpResult,
   { omitOutputs }: { readonly omitOutputs: boolean }
 ): OpReply {
   const { epoch } = state.osdmap
@@ -232,7 +232,8 @@ function encodeReply(
     ops: op.ops.map((step, i) => ({ ...step, payloadLen: outputs[i]?.length ?? 0 })),
     retryAttempt: op.retryAttempt,
     rvals: op.ops.map((_, i) => steps[i]?.rval ?? 0),
-    replayVersion: replyVersion,
+    // The position in the PG log, which a read does not have.
+    replayVersion: isModified ? replyVersion : { version: 0n, epoch: 0 },
     userVersion: version,
     redirect: undefined
   })
