@@ -20,6 +20,7 @@ import {
 } from '../../src/rados/dump.js'
 import { temporaryDirectory } from '../support/files.js'
 import { fakeIo } from '../support/io.js'
+import type { Pool } from '@cephwire/rados'
 import type { TestCluster } from '@cephwire/test-monitor'
 
 describe('cephwire rados export and import', () => {
@@ -186,5 +187,47 @@ describe('cephwire rados export and import', () => {
     } finally {
       await client.close()
     }
+  })
+
+  /** Runs a command on a pool with the objects `a` and `b`, and calls `change` once, when the first large part is printed. */
+  async function whileChanging(name: string, line: string, change: (pool: Pool) => Promise<unknown>) {
+    cluster.state.osdmap.addPool(name, { pgNum: 1 })
+    const client = await connect({ conf })
+    const pool = await client.openPool(name)
+    for (const oid of ['a', 'b']) await pool.writeFull(oid, Buffer.alloc(2 ** 22 + 8, 'o'))
+    const io = fakeIo()
+    let changed: Promise<unknown> | undefined
+    const write: typeof io.stdout.write = (bytes, written) =>
+      io.stdout.write(bytes, () =>
+        bytes.length < 2 ** 16 ? written() : void (changed ??= change(pool)).then(() => written(), written)
+      )
+    const code = await run(['rados', '-c', conf, '-p', name, ...line.split(' ')], { ...io, stdout: { write } })
+    await client.close()
+    return { code, out: io.stdout.bytes(), errors: io.stderr.text() }
+  }
+  const replace = (pool: Pool) =>
+    Promise.all(['a', 'b'].map(oid => pool.writeFull(oid, Buffer.alloc(2 ** 22 + 8, 'n'))))
+
+  it('`rados export` has one version of a large object that is replaced after its first part was read', async () => {
+    const { code, out } = await whileChanging('replaced', 'export', replace)
+    cluster.state.osdmap.addPool('restored', { pgNum: 1 })
+    await rados('restored', 'import -', out)
+    const letters = await Promise.all(
+      ['a', 'b'].map(async oid => new Set((await rados('restored', `get ${oid} -`)).out).size)
+    )
+    expect([code, letters]).to.deep.equal([0, [1, 1]])
+  })
+
+  it('`rados get` fails if its object is replaced meanwhile, but not if it only grows', async () => {
+    const mixed = await whileChanging('mixed', 'get a - -b 65536', replace)
+    expect(`${mixed.code} ${mixed.errors}`).to.match(/^1 error getting .*Stale.*\n$/)
+    const grown = await whileChanging('grown', 'get a - -b 65536', pool => pool.append('a', 'more'))
+    expect([grown.code, grown.out.length]).to.deep.equal([0, 2 ** 22 + 12])
+  })
+
+  it('`rados cppool` keeps the locator of an object', async () => {
+    cluster.state.osdmap.addPool('copy', { pgNum: 4 })
+    expect((await rados('full', 'cppool full copy')).code).to.equal(0)
+    expect((await rados('copy', '--object-locator beside get located -')).text).to.equal('x')
   })
 })

@@ -172,7 +172,8 @@ const cases: readonly (string | Case)[] = [
   'cppool nopool {pool}',
   'cppool {pool} nopool',
   'cppool {pool} {pool}2',
-  '-p {pool}2 ls --all',
+  // The copy of `rados` has lost the locator.
+  { words: '-p {pool}2 ls --all', differs: ['stdout'] },
   '-p {pool}2 getxattr a two',
   'purge {pool}',
   '--create ls',
