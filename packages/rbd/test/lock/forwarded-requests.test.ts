@@ -1,8 +1,8 @@
 import { connect as dialTcp } from 'node:net'
-import { encode } from '@cephwire/codec'
+import { encode, Errno } from '@cephwire/codec'
 import { s32, u64 } from '@cephwire/codec/struct'
 import { systemClock } from '@cephwire/internal'
-import { until } from '@cephwire/testing/async'
+import { rejection, until } from '@cephwire/testing/async'
 import { stepTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { NotifyOp } from '../../src/lock/watch-notify.js'
@@ -138,6 +138,24 @@ describe('a forwarded request that is repeated', () => {
     })
     await image.resize(0, { allowShrink: true, timeout: 20_000 })
     expect(ids.map(id => id.equals(ids[0]!))).to.deep.equal([true, true, true, false])
+  })
+
+  it('a request goes on if librbd reports EROFS because it has lost the lock', async () => {
+    const lock = await ownLock((await f.connect()).pool, image, async ({ id, reply }, notify) => {
+      await reply(0)
+      await lock.release()
+      void announce(notify, id, encode(s32, -Errno.EROFS))
+    })
+    await image.resize(2 * SIZE)
+    expect(image.size).to.equal(2 * SIZE)
+  })
+
+  it('a request fails with EROFS if an owner that keeps the lock reports it twice', async () => {
+    await ownLock((await f.connect()).pool, image, async ({ id, reply }, notify) => {
+      await reply(0)
+      void announce(notify, id, encode(s32, -Errno.EROFS))
+    })
+    expect(await rejection(image.resize(2 * SIZE))).to.include({ code: 'EROFS' })
   })
 
   it('a requester that gets the lock does not run a request whose success the former owner has announced', async () => {
