@@ -60,7 +60,7 @@ describe('A command whose reply is lost', () => {
 
     it(`${path} resends a harmful command with resend: true, and reports its ENOENT`, async () => {
       const error = await rejection(run(losingFirstReply('osd create', { code: -Errno.ENOENT }), { resend: true }))
-      expect([executions, (error as MonCommandError).code]).to.deep.equal([2, 'ENOENT'])
+      expect([executions, (error as { code?: string }).code]).to.deep.equal([2, 'ENOENT'])
     })
 
     it(`${path} resends an ordinary change`, async () => {
