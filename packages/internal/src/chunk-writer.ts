@@ -26,6 +26,8 @@ export interface ChunkWriterInit {
   readonly fullChunks?: boolean
   /** Writes a chunk. Its buffer is reused afterwards. */
   readonly write: (data: Buffer, position: number) => Promise<unknown>
+  /** Called when the writer starts to hold data that is not in flight. The returned function is called when that ends. */
+  readonly onHold?: () => () => void
   /** Called with the error of the first write that fails. */
   readonly onError?: (error: Error) => void
 }
@@ -45,6 +47,7 @@ export class ChunkWriter {
   #cancelExpiry: (() => void) | undefined
   #buffer: Buffer | undefined
   #filled = 0
+  #endHold: (() => void) | undefined
   /** Range that covers all data that was accepted. */
   readonly #covered = { start: Infinity, end: 0 }
   #error: { readonly value: unknown } | undefined
@@ -71,6 +74,7 @@ export class ChunkWriter {
       at += length
       if (this.position % this.#init.chunkBytes === 0) this.#send()
     }
+    if (this.#filled > 0 && this.#error === undefined) this.#endHold ??= this.#init.onHold?.()
     this.#sendWhenIdle()
   }
 
@@ -107,6 +111,7 @@ export class ChunkWriter {
   /** Drops the data that is not in flight, and resolves when no write is. */
   async cancel(): Promise<void> {
     this.#error ??= { value: PREMATURE_CLOSE }
+    this.#stopHolding()
     await Promise.all(this.#inFlight)
     this.#dropSpares()
   }
@@ -135,6 +140,7 @@ export class ChunkWriter {
     const length = this.#filled
     this.#buffer = undefined
     this.#filled = 0
+    this.#stopHolding()
     const write: Promise<void> = this.#init.write(buffer.subarray(0, length), this.position - length).then(
       () => {
         this.#inFlight.delete(write)
@@ -150,6 +156,11 @@ export class ChunkWriter {
       }
     )
     this.#inFlight.add(write)
+  }
+
+  #stopHolding(): void {
+    this.#endHold?.()
+    this.#endHold = undefined
   }
 
   #keepSpare(buffer: Buffer): void {
