@@ -72,6 +72,18 @@ describe('connect() and accept() for a monitor on msgr1', () => {
     })
   }
 
+  it('close() on msgr1 resolves after the peer has gone, if only MAuth messages were sent', async () => {
+    // As with a socket, an accepted write is not yet delivered.
+    const withEnd = (transport: Transport): Transport => ({ ...transport, end: () => Promise.resolve() })
+    transports = [withEnd(transports[0]), withEnd(transports[1])]
+    const connections = await Promise.all([client({ authenticator: cephx({ entity, key }) }), server()])
+    for (const transport of transports) transport.destroy()
+    for (const connection of connections) {
+      expect(await connection.closed).to.be.instanceOf(ConnectionFaultError)
+      await connection.close()
+    }
+  })
+
   it('both sides of msgr1 reject with EACCES for a wrong key', async () => {
     const authenticator = cephx({ entity, key: CryptoKey.generate(CryptoKeyType.Aes) })
     const errors = await Promise.all([

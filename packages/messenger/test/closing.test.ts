@@ -116,6 +116,17 @@ describe('the end of a TCP connection', () => {
     await Promise.all([client.close(), peer.close()])
   })
 
+  it('close() resolves if the peer has replied to the last message and gone, and rejects on the side whose message has no reply', async () => {
+    client.send(small)
+    await nextMessage(peer)
+    peer.send(small)
+    await nextMessage(client)
+    socket.destroy()
+    await Promise.all([client.closed, peer.closed])
+    await client.close()
+    await rejection(peer.close())
+  })
+
   it('a connection is in the state closing, and still receives, until the peer has confirmed the close', async () => {
     socket.pause()
     const closing = client.close()
