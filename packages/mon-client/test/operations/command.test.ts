@@ -162,6 +162,12 @@ describe('decodeCommandReply()', () => {
     })
   })
 
+  it('json() keeps the store statistics and the capacity of a cluster above 8 PiB numbers', () => {
+    const keys = ['total', 'available', 'internally_reserved', 'internal_metadata', 'subtree_capacity']
+    const stats = Object.fromEntries(keys.map(key => [key, 10 * 2 ** 50]))
+    expect(answer(0, '', JSON.stringify(stats)).json()).to.deep.equal(stats)
+  })
+
   it('json() reads a bare inf or nan as null, and leaves strings alone', () => {
     const output = String.raw`{"a":inf,"b":[-inf, nan,-nan],"c":"x\":inf,\\","d": inf}`
     expect(answer(0, '', output).json()).to.deep.equal({ a: null, b: [null, null, null], c: 'x":inf,\\', d: null })
