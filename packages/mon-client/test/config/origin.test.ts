@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { AuthMethodRejectedError, ConfigError, connect, MonTimeoutError } from '@cephwire/mon-client'
 import { inheritOptions } from '@cephwire/mon-client/internal'
@@ -54,6 +54,21 @@ describe('The settings of a client after its process has changed', () => {
     const client = await open({ conf: 'my.conf' })
     setEnvironment({ CEPH_ARGS: undefined })
     expect((await open(inheritOptions(client))).config.entity.name).to.equal(name)
+  })
+
+  it('a relative keyring path with .. after a symbolic link names the same file as for the system', async function () {
+    if (process.platform === 'win32') this.skip()
+    for (const directory of ['target', 'elsewhere']) mkdirSync(directory)
+    symlinkSync('../target', 'elsewhere/link')
+    await open({ conf: 'my.conf', name, keyring: 'elsewhere/link/../keyring' })
+  })
+
+  it('the search for a keyring skips a relative path if the working directory has been removed', async function () {
+    if (process.platform === 'win32') this.skip()
+    mkdirSync('gone')
+    process.chdir('gone')
+    rmSync(join(home, 'gone'), { recursive: true })
+    await open({ conf: join(home, 'my.conf'), name, keyring: `keyring,${join(home, 'keyring')}` })
   })
 
   it('a derived client ignores a CEPH_ARGS that was set later, and follows an option that it is given', async () => {
