@@ -64,10 +64,45 @@ const mutants: readonly FsMutant[] = [
   )
 ]
 
+/** Mutants of the model of growing files. */
+const uploadMutants: readonly FsMutant[] = [
+  {
+    what: 'an append does not expect the version of its object',
+    file: 'fs/src/file/append.ts',
+    code: 'offset === from ? tail : undefined',
+    instead: 'undefined',
+    finding: /the lines of each client/,
+    tests: ['test/real/model/uploads.test.ts', 'several clients append']
+  },
+  {
+    what: 'a write extends a file in any order',
+    file: 'fs/src/file/file-io.ts',
+    code: '!state.isStriped && end > state.size',
+    instead: 'false',
+    finding: /After a resume|the size after the kill/,
+    tests: ['test/real/model/uploads.test.ts', 'an upload that is killed']
+  },
+  {
+    what: 'the SFTP server checks no directory of a path',
+    file: 'fs/src/mds/resolver.ts',
+    code: 'this.#host.checkSearch(call, dir.inode)\n      const found',
+    instead: 'const found',
+    finding: /closed\/open\/file/,
+    tests: ['test/real/sftp.test.ts', 'an SFTP user gets what modes']
+  }
+]
+
 describe('Mutation tests of files', function () {
   this.timeout(600_000).slow(60_000)
 
-  it('the code of each mutant occurs once in the source', () => mutants.forEach(expectCodeOnce))
+  it('the code of each mutant occurs once in the source', () => [...mutants, ...uploadMutants].forEach(expectCodeOnce))
+
+  for (const each of uploadMutants) {
+    it(`a test detects that ${each.what}`, () => {
+      const [, , failure] = runMutant(each, ROUNDS / FULL_SIZE)
+      expect(failure).to.match(each.finding)
+    })
+  }
 
   for (const each of mutants) {
     it(`the model test detects within ${ROUNDS} rounds that ${each.what}`, () => {

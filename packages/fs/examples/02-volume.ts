@@ -1,6 +1,5 @@
 import { connect } from '@cephwire/fs'
 
-// An empty root is an error, but an undefined one is the whole file system.
 const { MON_HOST = '', USER_ID = '', USER_KEY = '', FS_NAME, VOLUME_PATH = '' } = process.env
 
 const fs = await connect({

@@ -23,6 +23,13 @@ describe('connect()', () => {
     })
   }
 
+  for (const option of ['root', 'subvolume', 'uid', 'gid', 'name']) {
+    it(`an undefined option ${option}, as from an unset variable, is refused before any connection`, async () => {
+      const error = await rejection(connect({ [option]: undefined }))
+      expect(error.message).to.include(`option ${option}: expected a value, not undefined`)
+    })
+  }
+
   it('connect() authenticates with the name and the key of a settings object with getters', async () => {
     const cluster = await createTestMonitor()
     try {

@@ -9,10 +9,9 @@ import { encode } from '@cephwire/codec'
 import { getattrArgs, MdsOp, STAT_RSTAT } from '@cephwire/messages/internal/mds'
 import { constants } from '../core/constants.js'
 import { hasCode } from '../core/errors.js'
-import type { Call } from '../core/call.js'
+import type { Call, Identity } from '../core/call.js'
 import type { MdsClient } from '../mds/mds-client.js'
 import type { Reply } from '../mds/reply.js'
-import type { Identity } from '../mds/request.js'
 import type { FileState } from './file-state.js'
 
 /** Size to which writes have extended a file, and the truncate seq with which they were sent. */

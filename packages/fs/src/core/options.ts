@@ -18,8 +18,17 @@ export interface ReadFileOptions extends EncodingOptions {
   readonly flag?: OpenFlags | undefined
 }
 
+/** The option of uploads that are never resumed. */
+export interface ParallelOptions {
+  /**
+   * Whether several objects are written at a time while the file grows, which is faster on a distant link. After a failure or a kill,
+   * the file can then have gaps below its size. An append refuses it with EINVAL. Default: false.
+   */
+  readonly parallel?: boolean | undefined
+}
+
 /** Options of `FileHandle#writeFile()`. */
-export interface WriteDataOptions extends CallOptions {
+export interface WriteDataOptions extends CallOptions, ParallelOptions {
   /** Encoding of strings. Default: `'utf8'`. */
   readonly encoding?: BufferEncoding | null | undefined
   /** Whether size and mtime are in the journal when the call resolves. They always are once a file is closed. */
@@ -54,6 +63,11 @@ export interface NameOptions extends CallOptions {
 export interface OpendirOptions extends NameOptions {
   /** Whether subdirectories are listed too. Links are not followed. Default: false. */
   readonly recursive?: boolean | undefined
+  /**
+   * Whether a listing of Dirents asks for the attributes that another client has not flushed, and waits up to 2 s for them.
+   * Default: true, but false in `fs.promises` and `fs.callbacks`.
+   */
+  readonly stats?: boolean | undefined
   /** Accepted for compatibility with Node. The MDS chooses the size of a page, which has more entries than Node's default of 32. */
   readonly bufferSize?: number | undefined
 }
@@ -106,7 +120,7 @@ export interface CopyOptions extends CallOptions {
   readonly errorOnExist?: boolean | undefined
   /** Whether links are followed. Default: false. */
   readonly dereference?: boolean | undefined
-  /** Whether relative targets of links stay relative. Default: false. */
+  /** Whether relative targets of links stay relative. Default: true for a link in a snapshot, otherwise false. */
   readonly verbatimSymlinks?: boolean | undefined
   /** Whether files keep their atime and mtime. Default: false. */
   readonly preserveTimestamps?: boolean | undefined
@@ -146,7 +160,7 @@ export interface HandleReadStreamOptions extends StreamOptions, RangeOptions {
 }
 
 /** Options of `FileHandle#createWriteStream()`. */
-export interface HandleWriteStreamOptions extends StreamOptions {
+export interface HandleWriteStreamOptions extends StreamOptions, ParallelOptions {
   /** Whether the handle is closed when the stream ends. Default: true. */
   readonly autoClose?: boolean | undefined
   /** Accepted for compatibility with Node: `finish` is always emitted after the flush. */
@@ -205,7 +219,11 @@ export interface CreateSnapshotOptions extends CallOptions {
 
 export const encodingKinds = { encoding: 'encoding', ...callKinds } as const satisfies OptionKinds<EncodingOptions>
 export const readFileKinds = { ...encodingKinds, flag: 'any' } as const satisfies OptionKinds<ReadFileOptions>
-export const writeDataKinds = { ...encodingKinds, flush: 'boolean' } as const satisfies OptionKinds<WriteDataOptions>
+export const writeDataKinds = {
+  ...encodingKinds,
+  flush: 'boolean',
+  parallel: 'boolean'
+} as const satisfies OptionKinds<WriteDataOptions>
 export const writeFileKinds = {
   ...writeDataKinds,
   mode: 'any',
@@ -221,11 +239,13 @@ export const nameKinds = { encoding: 'any', ...callKinds } as const satisfies Op
 export const opendirKinds = {
   ...nameKinds,
   recursive: 'boolean',
+  stats: 'boolean',
   bufferSize: 'size'
 } as const satisfies OptionKinds<OpendirOptions>
 export const readdirKinds = {
   ...nameKinds,
   recursive: 'boolean',
+  stats: 'boolean',
   withFileTypes: 'boolean'
 } as const satisfies OptionKinds<ReaddirOptions>
 export const statKinds = { bigint: 'boolean', ...callKinds } as const satisfies OptionKinds<StatOptions>
@@ -274,6 +294,7 @@ export const handleReadStreamKinds = {
 export const handleWriteStreamKinds = {
   ...streamKinds,
   flush: 'boolean',
+  parallel: 'boolean',
   autoClose: 'boolean'
 } as const satisfies OptionKinds<HandleWriteStreamOptions>
 export const webStreamKinds = {

@@ -16,7 +16,7 @@ import { refusalToCreate, removeEntry } from '../client/entries.js'
 import { constants, isDirectory, S_ISGID } from '../core/constants.js'
 import { toStoredDevice } from '../core/device.js'
 import { hasCode, ignoreCodes } from '../core/errors.js'
-import { CHUNKS_IN_FLIGHT } from '../file/file-io.js'
+import { CHUNKS_IN_FLIGHT } from '../file/chunks.js'
 import { createEntry } from '../file/open.js'
 import { entryAt } from '../mds/resolver.js'
 import { TYPE_BITS } from './format.js'
@@ -110,7 +110,7 @@ export class Destination {
       }
       const write = ({ offset, data }: DataExtent): Promise<number> => {
         end = offset + data.length
-        return io.write(call, data, offset)
+        return io.write(call, data, offset, { parallel: true })
       }
       await io.use(call, async () => {
         await forEachConcurrent(extents(), write, CHUNKS_IN_FLIGHT)

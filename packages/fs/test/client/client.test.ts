@@ -15,11 +15,32 @@ describe('Client', () => {
   it('after a cluster reset, paths and open files fail with ESTALE', async () => {
     const { fs, client, osds } = await createScene()
     const handle = await fs.open('/file', 'r+')
-    await client.follow(Readable.from([{ map: mapOf(1), reset: true }]))
+    await client.follow(Readable.from([{ map: mapOf(1), reset: true }]), () => Promise.resolve(mapOf(2)))
     expect(await rejection(handle.write('x'))).to.include({ code: 'ESTALE' })
     expect(await rejection(fs.stat('/file'))).to.include({ code: 'ESTALE' })
     expect(osds.ops).to.deep.equal([])
   })
+
+  for (const [what, map, code] of [
+    ['the same file system and daemon, an open file is written on', mapOf(1), undefined],
+    ['an older mdsmap, an open file fails', { ...mapOf(1), epoch: 0 }, 'ESTALE'],
+    ['a new file system, an open file fails', { ...mapOf(1), created: { sec: 1, nsec: 0 } }, 'ESTALE']
+  ] as const) {
+    it(`after a reset of the monitors with ${what}`, async () => {
+      const scene = await createScene()
+      const handle = await scene.fs.open('/file', 'r+')
+      const monmaps = new Readable({ objectMode: true, read: () => undefined })
+      monmaps.push({ reset: true })
+      void scene.client.follow(monmaps, () => Promise.resolve(map))
+      await scene.settle()
+      const writing = track(handle.write('x'))
+      await scene.settle()
+      expect([writing.state === 'resolved', (writing.error as NodeJS.ErrnoException | undefined)?.code]).to.deep.equal([
+        code === undefined,
+        code
+      ])
+    })
+  }
 
   it('a copyFile() that is aborted while it opens an existing destination rejects with the reason of the signal', async () => {
     const { fs, mds } = await createScene()

@@ -4,7 +4,7 @@ import { RadosOutcomeUnknownError } from '@cephwire/rados'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { dataOf } from '../../src/file/file-io.js'
-import { file, MiB, track, useScenes } from '../support/scripted.js'
+import { capOf, file, FILE_INO, MiB, READ_WRITE, realm, track, useScenes } from '../support/scripted.js'
 import type { InodeStat } from '@cephwire/messages/internal/mds'
 import type { CephFs } from '../../src/index.js'
 import type { Scene } from '../support/scripted.js'
@@ -85,11 +85,14 @@ describe('the order of appends', () => {
     }
   }
 
-  it('an append to a striped file, and a write at a position, go to several objects at once', async () => {
+  it('an append to a striped file, and a write within the size, go to several objects at once', async () => {
     const striped = await start({ stripeUnit: 64 * KiB, stripeCount: 2 })
     track(striped.fs.appendFile('/file', 'abc'))
     const plain = await start()
-    track((await plain.fs.open('/file', 'r+')).write('abc', 4 * MiB - 1))
+    const handle = await plain.fs.open('/file', 'r+')
+    track(handle.write('z', 5 * MiB))
+    await roundsOf(plain)
+    track(handle.write('abc', 4 * MiB - 1))
     expect([await roundsOf(striped), await roundsOf(plain)]).to.deep.equal([[[1, 2]], [[1, 2]]])
   })
 
@@ -115,14 +118,14 @@ describe('the order of appends', () => {
     })
   }
 
-  it('the size covers a write at a position whose outcome is unknown, but not such an append', async () => {
+  it('the size covers a write behind a hole whose outcome is unknown, but not such an append', async () => {
     const scene = await start()
     scene.osds.refusal = new RadosOutcomeUnknownError({ pool: 'data', oid: 'a' }, 'The global_id has changed')
     const [appender, writer] = [await scene.fs.open('/file', 'a'), await scene.fs.open('/file', 'r+')]
     await rejection(appender.write('a'))
     expect((await appender.stat()).size).to.equal(4 * MiB - 1)
-    await rejection(writer.write('a', 4 * MiB - 1))
-    expect((await writer.stat()).size).to.equal(4 * MiB)
+    await rejection(writer.write('a', 4 * MiB))
+    expect((await writer.stat()).size).to.equal(4 * MiB + 1)
   })
 
   it('an aborted append of more than 4 MiB stores nothing after the chunk that is in flight', async () => {
@@ -134,7 +137,7 @@ describe('the order of appends', () => {
     expect(await roundsOf(scene)).to.deep.equal([[1]])
   })
 
-  it('truncate() waits for the chunk that an aborted stream has left in flight, so that a resumed upload does not repeat it', async () => {
+  it('stat() waits for the chunk that an aborted stream has left in flight, so that a resumed upload does not repeat it', async () => {
     const scene = await start()
     const stop = new AbortController()
     const stream = scene.fs.createWriteStream('/file', { flags: 'a', signal: stop.signal })
@@ -143,12 +146,55 @@ describe('the order of appends', () => {
     stop.abort()
     await scene.settle()
     expect(stream.closed).to.equal(true)
-    const { size } = await scene.fs.stat('/file')
-    track(scene.fs.truncate('/file', size))
+    const stats = track(scene.fs.stat('/file'))
+    scene.mds.autoReply.flushes = false
     await scene.settle()
-    const truncations = (): unknown[] => scene.mds.requests.filter(({ op }) => op === MdsOp.Setattr)
-    expect([size, truncations().length]).to.deep.equal([4 * MiB - 1, 0])
+    expect(stats.state).to.equal('pending')
     await roundsOf(scene)
-    expect(truncations()).to.have.length(1)
+    expect(stats.value).to.include({ size: 4 * MiB + 2 })
+  })
+
+  it('stat() does not wait for a write whose call goes on', async () => {
+    const scene = await start()
+    const handle = await scene.fs.open('/file', 'a')
+    track(handle.write('a'))
+    await scene.settle()
+    expect([(await scene.fs.stat('/file')).size, (await handle.stat()).size]).to.deep.equal([4 * MiB - 1, 4 * MiB - 1])
+  })
+
+  for (const [name, upload] of Object.entries<(fs: CephFs, data: Buffer, parallel: boolean) => Promise<unknown>>({
+    'writeFile() of a buffer': (fs, data, parallel) => fs.writeFile('/file', data, { flag: 'r+', parallel }),
+    'writeFile() of an iterable': (fs, data, parallel) => fs.writeFile('/file', [data], { flag: 'r+', parallel }),
+    'a write stream': (fs, data, parallel) => pipeline([data], fs.createWriteStream('/file', { flags: 'r+', parallel }))
+  })) {
+    it(`${name} extends a file by one object at a time, and by several with the option parallel`, async () => {
+      const widths: number[][] = []
+      for (const parallel of [false, true]) {
+        const scene = await start()
+        track(upload(scene.fs, Buffer.alloc(9 * MiB), parallel))
+        widths.push((await roundsOf(scene)).map(({ length }) => length))
+      }
+      expect(widths).to.deep.equal([[1, 1, 1], [3]])
+    })
+  }
+
+  it('an append refuses the option parallel', async () => {
+    const { fs } = await start()
+    expect(await rejection(fs.appendFile('/file', 'a', { parallel: true }))).to.include({ code: 'EINVAL' })
+  })
+
+  it('beside another client, a write that extends a file with hard links flushes its size, and other writes do not', async () => {
+    const flushes: number[] = []
+    for (const [ino, caps] of [
+      [FILE_INO, Cap.FileWr],
+      [FILE_INO, READ_WRITE],
+      [1n, Cap.FileWr]
+    ] as const) {
+      const scene = await createScene()
+      scene.mds.override = () => ({ inode: file({ cap: capOf({ caps }) }), realms: [realm({ ino })] })
+      await (await scene.fs.open('/file', 'r+')).write('a', 4)
+      flushes.push(scene.mds.flushes.length)
+    }
+    expect(flushes).to.deep.equal([1, 0, 0])
   })
 })

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { Readable } from 'node:stream'
+import { Readable, Writable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { finished, pipeline } from 'node:stream/promises'
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -10,8 +10,10 @@ import { MiB, track, useScenes } from '../support/scripted.js'
 import type { FileHandle, WriteStream } from '../../src/index.js'
 import type { Scene } from '../support/scripted.js'
 
-const write = (stream: WriteStream, data: string | Buffer): Promise<unknown> =>
-  new Promise(resolve => stream.write(data, resolve))
+/** Resolves when the stream has accepted the data, which need not be stored yet. */
+function write(stream: WriteStream, data: string | Buffer): Promise<unknown> {
+  return new Promise(resolve => Writable.prototype.write.call(stream, data, 'utf8', resolve))
+}
 
 /** Returns the bytes that the writes have left in the first object. */
 function contentOf({ osds }: Scene): string {
@@ -33,6 +35,22 @@ describe('streams', () => {
     const [fd] = (await once(stream, 'open')) as [number]
     expect([stream.fd, Object.hasOwn(stream, 'fd')]).to.deep.equal([fd, false])
     expect([await text(stream), stream.fd]).to.deep.equal(['data', null])
+  })
+
+  it('the callback of write() waits until the OSD has the chunk, and gets an error if destroy() drops the chunk', async () => {
+    const { scene, handle } = await open()
+    const stream = handle.createWriteStream()
+    const results: unknown[] = []
+    scene.osds.holdsWrites = true
+    for (const data of ['stored', 'dropped']) {
+      stream.write(data, error => results.push((error as NodeJS.ErrnoException | null)?.code ?? 'ok'))
+      await scene.settle()
+    }
+    expect(results).to.deep.equal([])
+    stream.destroy()
+    scene.osds.ops[0]!.complete()
+    await scene.settle()
+    expect([results, contentOf(scene)]).to.deep.equal([['ok', 'ERR_STREAM_PREMATURE_CLOSE'], 'stored'])
   })
 
   it('a handle and its write streams share the position, and do not overwrite each other', async () => {
@@ -284,7 +302,7 @@ describe('streams', () => {
       yield 'two '
     }
     scene.osds.holdsWrites = true
-    const writing = handle.writeFile(pieces())
+    const writing = handle.writeFile(pieces(), { parallel: true })
     while (scene.osds.ops.length < 2) await scene.settle()
     for (const index of [1, 0]) {
       scene.osds.ops[index]!.complete()

@@ -14,7 +14,10 @@ describe('Resolver', () => {
       requests++
       return path.path === '' ? Promise.resolve({ inode: {} }) : Promise.reject(new CephFsError(Errno.ENOENT, call))
     }
-    const resolver = new Resolver({ request } as unknown as MdsClient, [], () => true)
+    const resolver = new Resolver({ request } as unknown as MdsClient, [], {
+      supportsCharmaps: () => true,
+      checkSearch: () => undefined
+    })
     expect(await rejection(resolver.resolve({ syscall: 'stat' } as unknown as Call, '/A'.repeat(2000)))).to.include({
       code: 'ENOENT'
     })

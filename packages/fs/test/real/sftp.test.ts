@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import { expect } from 'chai'
+import { AclTag, encodeAcl } from '../../src/client/acl.js'
 import { attrsOf, CREAT, NO_ATTRS, READ, serve, TRUNC, WRITE } from '../support/sftp-client.js'
 import { describeWithTestbed } from './fixture.js'
 import type { CephFs, CephFsOptions } from '@cephwire/fs'
@@ -200,6 +201,7 @@ describeWithTestbed(testbed => {
       const user = { uid: 5, gid: 6, groups: [7] }
       await fs.chmod(dir, 0o2777)
       await fs.writeFile(`${dir}/foreign`, '')
+      await fs.chmod(`${dir}/foreign`, 0o666)
       const { client } = await begin(dir, {}, user)
       const own = (await client.call('open', '/own', WRITE | CREAT, attrsOf({ mode: 0o6755 }))).handle!
       const stat = async (name: string): Promise<string> => {
@@ -209,7 +211,7 @@ describeWithTestbed(testbed => {
       expect(await stat('own')).to.equal('5:0 104755')
       const refused: Readonly<Record<string, Attrs[]>> = {
         '/own': [{ owner: [0, 0] }, { owner: [5, 8] }],
-        '/foreign': [{ owner: [5, 6] }, { owner: [0, 6] }, { mode: 0o4755 }]
+        '/foreign': [{ owner: [5, 6] }, { owner: [0, 6] }, { mode: 0o4755 }, { times: [1, 1] }]
       }
       for (const [path, changes] of Object.entries(refused)) {
         const handle = await client.open(path, WRITE)
@@ -223,12 +225,86 @@ describeWithTestbed(testbed => {
         }
       }
       expect(await client.status('fsetstat', own, attrsOf({ mode: 0o2750 }))).to.equal('ok')
-      expect([await stat('own'), await stat('foreign')]).to.deep.equal(['5:0 100750', '0:0 100644'])
+      expect([await stat('own'), await stat('foreign')]).to.deep.equal(['5:0 100750', '0:0 100666'])
       expect(await client.status('setstat', '/own', attrsOf({ owner: [5, 7], mode: 0o2750 }))).to.equal('ok')
       expect(await stat('own')).to.equal('5:7 102750')
       const privileged = (await begin(dir, { privileged: true }, user)).client
       expect(await privileged.status('setstat', '/own', attrsOf({ owner: [0, 0], mode: 0o4755 }))).to.equal('ok')
       expect(await stat('own')).to.equal('0:0 104755')
+    })
+
+    it('an SFTP user gets what modes, ACLs and sticky bits allow on a mount, and everything if the server is privileged', async () => {
+      const { fs, dir } = await testbed.begin({ uid: 9, gid: 9 })
+      for (const name of ['closed/open', 'tmp/dir', 'shared/dir']) await fs.mkdir(`${dir}/${name}`, { recursive: true })
+      for (const name of ['closed/open/file', 'tmp/file', 'public', 'secret', 'named'])
+        await fs.writeFile(`${dir}/${name}`, 'data')
+      for (const [name, mode] of Object.entries({ closed: 0o700, tmp: 0o1777, shared: 0o777, secret: 0o600 }))
+        await fs.chmod(`${dir}/${name}`, mode)
+      const { UserObj, User, GroupObj, Mask, Other } = AclTag
+      const acl = [UserObj, User, GroupObj, Mask, Other].map((tag, i) => ({ tag, perm: [6, 4, 0, 6, 0][i]!, id: 5 }))
+      await fs.setXattr(`${dir}/named`, 'system.posix_acl_access', encodeAcl(acl))
+      await fs.symlink('closed/open/file', `${dir}/link`)
+      await fs.createSnapshot(dir, 's')
+      const errors: Error[] = []
+      const { client } = await begin(dir, { onError: error => errors.push(error) }, { uid: 5, gid: 6 })
+      const opening =
+        (flags: number) =>
+        (path: string): [string, ...Value[]] => ['open', path, flags, NO_ATTRS]
+      const refused: [string, ...Value[]][] = [
+        ...['secret', 'closed/open/file', 'link', '.snap/s/secret', '.snap/s/closed/open/file'].map(opening(READ)),
+        ...['public', 'named', 'new', 'tmp/file'].map(opening(WRITE | CREAT | TRUNC)),
+        ['stat', 'closed/missing'],
+        ['opendir', 'closed'],
+        ['setstat', 'public', attrsOf({ size: 0n })],
+        ['remove', 'public'],
+        ['remove', 'tmp/file'],
+        ['rmdir', 'tmp/dir'],
+        ['rename', 'tmp/file', 'tmp/moved'],
+        ['posix-rename', 'tmp/own', 'tmp/file'],
+        ['posix-rename', 'shared/dir', 'tmp/moved'],
+        ['hardlink', 'secret', 'tmp/linked'],
+        ['mkdir', '.snap/new', NO_ATTRS],
+        ['rmdir', '.snap/s']
+      ]
+      const allowed: [string, ...Value[]][] = [
+        ...['public', 'named', 'tmp/file', '.snap/s/tmp/file'].map(opening(READ)),
+        ['open', 'tmp/own', WRITE | CREAT, attrsOf({ mode: 0o400 })],
+        ['open', 'tmp/second', WRITE | CREAT, NO_ATTRS],
+        ['open', 'tmp/second', WRITE | CREAT | TRUNC, NO_ATTRS],
+        ['rename', 'tmp/second', 'shared/second'],
+        ['posix-rename', 'shared/dir', 'shared/moved'],
+        ['posix-rename', 'shared/moved', 'shared/dir'],
+        ['remove', 'shared/second']
+      ]
+      for (const request of allowed) expect(await client.status(...request), request.join(' ')).to.equal('ok')
+      for (const request of refused)
+        expect(await client.status(...request), request.join(' ')).to.equal('permission denied')
+      expect((await client.list('tmp')).map(({ name }) => name)).to.deep.equal(['.', '..', 'dir', 'file', 'own'])
+      expect(errors.map(({ message }) => message.includes('--privileged'))).to.deep.equal([true])
+      const privileged = (await begin(dir, { privileged: true }, { uid: 5 })).client
+      expect(await privileged.status('open', 'link', WRITE, NO_ATTRS)).to.equal('ok')
+    })
+
+    it('an SFTP server for the uid of another user is refused without a gid', async () => {
+      const { ended, stream } = serve(await testbed.connect({ uid: 54_321 }))
+      expect(String(await ended)).to.include('needs a gid')
+      stream.on('error', () => undefined).destroy()
+    })
+
+    it('of two SFTP renames to one name only one succeeds, and a snapshot of the subvolume preserves its file', async () => {
+      const { fs, dir } = await testbed.begin()
+      await fs.setXattr(dir, 'ceph.dir.subvolume', '1')
+      const sessions = [await begin(dir), await begin(dir)]
+      for (let round = 0; round < 5; round++) {
+        for (const i of [0, 1]) await fs.writeFile(`${dir}/${i}`, `${i}`)
+        const statuses = await Promise.all(sessions.map(({ client }, i) => client.status('rename', `${i}`, 'name')))
+        expect(statuses).to.have.members(['ok', 'failure'])
+        await fs.createSnapshot(dir, `${round}`)
+        await fs.writeFile(`${dir}/name`, 'later')
+        await fs.unlink(`${dir}/name`)
+        expect(await fs.readFile(`${dir}/.snap/${round}/name`, 'utf8')).to.equal(`${statuses.indexOf('ok')}`)
+        expect(await fs.readdir(dir)).to.deep.equal([`${statuses.indexOf('failure')}`])
+      }
     })
 
     it('SFTP writes beyond a quota fail with its message, and exactly the acknowledged ones are in the file', async () => {

@@ -7,7 +7,8 @@ import { expect } from 'chai'
 import { MAX_HANDLES } from '../../src/sftp/handles.js'
 import { serveSftp } from '../../src/sftp/index.js'
 import { MAX_IN_FLIGHT_REQUESTS } from '../../src/sftp/session.js'
-import { track, useScenes } from '../support/scripted.js'
+import { encodeReplyTrace } from '../support/mds-side.js'
+import { directory, file, track, useScenes } from '../support/scripted.js'
 import { APPEND, attrsOf, NO_ATTRS, packetOf, READ, serve, WRITE } from '../support/sftp-client.js'
 import type { ServeSftpOptions } from '../../src/sftp/index.js'
 import type { Scene } from '../support/scripted.js'
@@ -103,7 +104,7 @@ describe('serveSftp() with a scripted cluster', () => {
   })
 
   it('an SFTP client that does not read is not read from either, and its death then closes its files', async () => {
-    const { client, scene, stream, ended } = await begin()
+    const { client, scene, stream, ended } = await begin({ privileged: true })
     client.input.pause()
     const sent = 20 * MAX_IN_FLIGHT_REQUESTS
     // Each of these replies quotes its path, and fills the buffers of the streams.
@@ -117,7 +118,33 @@ describe('serveSftp() with a scripted cluster', () => {
     expect([await ended, scene.client.caps.files]).to.deep.equal([undefined, []])
   })
 
-  it('adjacent SFTP writes become few OSD ops, and none is acknowledged before the OSD has it', async () => {
+  it('the permissions of an SFTP path are looked up in one round trip, and only for its first 64 levels if one is missing', async () => {
+    const { client, scene } = await begin()
+    const { requests, autoReply } = scene.mds
+    autoReply.requests = false
+    requests.length = 0
+    const status = client.status('stat', '/missing'.repeat(500))
+    await settle(scene)
+    expect(requests).to.have.lengthOf(64)
+    for (const request of requests)
+      scene.mds.reply(request.path.path === '' ? { inode: directory() } : { result: -2 }, request)
+    expect([await status, requests.length]).to.deep.equal(['no such file', 64])
+  })
+
+  it('an SFTP path whose last name was found in another directory than the checked one is refused', async () => {
+    const { client, scene } = await begin()
+    const lease = { mask: 0, durationMs: 0, seq: 0, alternateName: new Uint8Array(0) }
+    const statuses = []
+    for (const ino of [1n, 2n]) {
+      const dentry = { dir: directory({ ino }), dirStat: { frag: 0, auth: 0, dist: [] }, name: 'file', lease }
+      scene.mds.override = ({ path }) =>
+        path.path === 'dir/file' ? encodeReplyTrace({ dentry, target: file() }) : undefined
+      statuses.push(await client.status('stat', '/dir/file'))
+    }
+    expect(statuses).to.deep.equal(['ok', 'failure'])
+  })
+
+  it('adjacent SFTP writes become few OSD ops, one at a time, and none is acknowledged before the OSD has it', async () => {
     const { client, scene, handle } = await begin()
     scene.osds.holdsWrites = true
     const data = Buffer.from(createRandom(1).bytes(64 * 32 * KiB))
@@ -126,10 +153,13 @@ describe('serveSftp() with a scripted cluster', () => {
     )
     await settle(scene)
     expect(replies.filter(({ state }) => state !== 'pending')).to.deep.equal([])
+    for (const [i, op] of scene.osds.ops.entries()) {
+      expect(scene.osds.ops, 'the ops that were sent').to.have.lengthOf(i + 1)
+      op.complete()
+      await settle(scene)
+    }
     expect(scene.osds.ops.length).to.be.within(2, 4)
     expect(Buffer.concat(scene.osds.ops.map(op => op.data!)).equals(data)).to.equal(true)
-    for (const op of scene.osds.ops) op.complete()
-    await settle(scene)
     expect(replies.filter(({ value }) => value === 'ok')).to.have.lengthOf(64)
   })
 

@@ -201,7 +201,7 @@ const none: Readonly<Record<string, Rows>> = {
   fs: [
     [
       'client_permissions client_acl_type',
-      'ACLs are always inherited. Neither they nor modes are checked: the key decides.'
+      'ACLs are always inherited. Only the SFTP server checks them and modes; otherwise the key decides.'
     ],
     [
       `client_cache_* client_oc* client_readahead_* client_caps_release_delay client_force_lazyio client_max_inline_size`,
