@@ -28,6 +28,7 @@ export const cephfsTool = {
     remove: ['-x', '--remove'],
     readOnly: ['--read-only'],
     privileged: ['--privileged'],
+    sameOwner: ['--same-owner'],
     noSameOwner: ['--no-same-owner'],
     verbose: ['--verbose'],
     noProgress: ['--no-progress']

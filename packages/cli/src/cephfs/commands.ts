@@ -114,7 +114,7 @@ export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>>
       details:
         'DIR is created if it is missing. Entries get the numeric owners, modes, times, xattrs and ACLs of the archive, and ' +
         'replace existing files. The first error ends the import: a damaged archive, or an entry that would lead out of DIR.',
-      flags: ['noSameOwner', 'verbose', 'noProgress', ...common],
+      flags: ['sameOwner', 'noSameOwner', 'verbose', 'noProgress', ...common],
       run: importArchive
     }
   },
@@ -167,7 +167,7 @@ export const groups: Readonly<Record<string, Readonly<Record<string, Command>>>>
       details:
         'An SFTP client runs this command in place of ssh, or sshd runs it as a subsystem. It accepts the arguments ' +
         'that such clients pass to ssh. The program cephwire-sftp-server is the same command without arguments, for ' +
-        'sftp -D and scp -D; it takes its flags from CEPH_ARGS. --uid needs --gid.',
+        'sftp -D and scp -D; it takes its flags from CEPH_ARGS. Unless it runs as root or with --privileged, it allows what a mount would allow its user. --uid needs --gid.',
       flags: ['readOnly', 'privileged', ...common],
       run: sftpServer
     }

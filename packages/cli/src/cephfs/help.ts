@@ -22,7 +22,8 @@ const flags: ToolFlagHelp<CephfsFlags> = {
   dryRun: { help: 'Print the changes without making them' },
   remove: { help: 'Remove the attribute' },
   readOnly: { help: 'Refuse every change' },
-  privileged: { help: 'Let the client set any owner and mode, as root can' },
+  privileged: { help: 'Check no permissions, and let the client set any owner and mode, as for root' },
+  sameOwner: { help: 'Keep privileges such as setuid bits and devices, also as another user than root' },
   noSameOwner: { help: 'Ignore the owners in the archive, and privileges such as setuid bits and devices' },
   verbose: { help: 'Print each change' },
   noProgress: { help: 'Show no progress' }

@@ -22,6 +22,8 @@ describe('the command line of cephwire cephfs', () => {
     [['sftp-server', '--uid', '1500'], 'sftp-server --uid needs --gid'],
     [['sftp-server', '-x', '--read-only', '-s', 'sftp'], 'unknown flag -s'],
     [['sftp-server', '--', 'host', 'md5sum /a'], 'sftp-server does not accept the extra argument "host"'],
+    [['sftp-server', '-x', '-l', '--read-only', '-s', 'sftp'], 'unknown flag'],
+    [['import', '--same-owner', '--no-same-owner', '-', '/a'], 'import takes either --same-owner or --no-same-owner'],
     [['ls', '--', 'sftp-server', 'sftp'], 'ls does not accept the extra argument "sftp"'],
     [['quota', '/a', '--max-bytes', '1.5G'], "Invalid value for --max-bytes: '1.5G'"]
   ]
@@ -36,6 +38,23 @@ describe('the command line of cephwire cephfs', () => {
 
 describe('cephwire cephfs on a cluster without a file system', () => {
   const path = temporaryDirectory()
+
+  for (const [client, args] of Object.entries({
+    'sftp -S': ['-oForwardX11 no', '-C', '-i', 'key', '-l', 'anna', '-s', '--', 'ceph', 'sftp'],
+    'scp -S': ['-x', '-oRequestTTY=no', '-q', '-o', 'a=b', '-p', '22', '-l', 'anna', '-s', '--', 'ceph', 'sftp'],
+    lftp: ['-s', '-l', 'anna', '-p', '22', 'ceph', 'sftp']
+  })) {
+    it(`\`cephfs sftp-server\` connects with the arguments that ${client} passes to ssh`, async () => {
+      const cluster = await createTestCluster({ monitors: 1 })
+      try {
+        const io = fakeIo()
+        await run(['cephfs', 'sftp-server', '-c', await cluster.writeConf(path('.')), ...args], io)
+        expect(io.stderr.text()).to.match(/no file system/i)
+      } finally {
+        await cluster.close()
+      }
+    })
+  }
 
   it('`cephfs ls` says at once that the cluster has no file system', async () => {
     const cluster = await createTestCluster({ monitors: 1 })
