@@ -42,6 +42,19 @@ describe('Client', () => {
     })
   }
 
+  it('a listing of Dirents waits 2 s for a stuck client and then lacks the stats, and a listing of names does not wait', async () => {
+    const scene = await createScene()
+    const { fs, mds } = scene
+    const reply = mds.reply.bind(mds)
+    mds.reply = (init, request) => (request?.path.path === 'file' ? undefined : reply(init, request))
+    expect(await fs.readdir('/')).to.deep.equal(['file'])
+    const listing = track(fs.readdir('/', { withFileTypes: true }))
+    await scene.settle(1999)
+    expect(listing.state).to.equal('pending')
+    await scene.settle(1)
+    expect(listing.value!.map(({ name, isCurrent }) => [name, isCurrent])).to.deep.equal([['file', false]])
+  })
+
   it('a copyFile() that is aborted while it opens an existing destination rejects with the reason of the signal', async () => {
     const { fs, mds } = await createScene()
     const stop = new AbortController()

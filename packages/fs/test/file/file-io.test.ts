@@ -1,4 +1,5 @@
 import { pipeline } from 'node:stream/promises'
+import { MdsState } from '@cephwire/maps'
 import { Cap, CapOp, MdsOp } from '@cephwire/messages/internal/mds'
 import { RadosOutcomeUnknownError } from '@cephwire/rados'
 import { rejection } from '@cephwire/testing/async'
@@ -177,6 +178,23 @@ describe('the order of appends', () => {
       expect(widths).to.deep.equal([[1, 1, 1], [3]])
     })
   }
+
+  it('an append that loses its session between two objects goes on after the part that is stored', async () => {
+    const scene = await start()
+    const appending = track((await scene.fs.open('/file', 'a')).write('abc'))
+    await scene.settle()
+    await scene.setMap([2, MdsState.RECONNECT])
+    scene.osds.ops[0]!.complete()
+    scene.osds.holdsWrites = false
+    scene.mds.override = scene.connections[0]!.override
+    await scene.setMap(2)
+    await scene.settle(1000)
+    expect([appending.state, ...scene.osds.ops.map(({ offset, data }) => `${offset} ${String(data)}`)]).to.deep.equal([
+      'resolved',
+      `${4 * MiB - 1} a`,
+      '0 bc'
+    ])
+  })
 
   it('an append refuses the option parallel', async () => {
     const { fs } = await start()

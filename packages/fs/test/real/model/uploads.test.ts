@@ -42,7 +42,7 @@ const uploads: readonly Upload[] = [
 
 describeWithTestbed(testbed => {
   describe(`the model of growing files, beside libcephfs (seed ${SEED}, ${ROUNDS} rounds)`, () => {
-    it('every line that several clients append to one file is there once, whole and in the order of its client', async () => {
+    it('every line that several clients append to one file is there once, whole and in the order of its client, also through a failover', async () => {
       const random = createRandom(SEED)
       const { fs, dir } = await testbed.begin()
       const clients = [fs, await testbed.connect(), await testbed.connect()]
@@ -63,7 +63,8 @@ describeWithTestbed(testbed => {
           for (const line of lines[id]!) await (handle?.write(`${line}\n`) ?? client.appendFile(path, `${line}\n`))
           await handle?.close()
         }
-        await Promise.all(clients.map(append))
+        // Striped files are left out, since an MDS that has to recover their size gets it wrong.
+        await Promise.all([...clients.map(append), round % 6 === 0 && testbed.first.failOver()])
         const found = String(await testbed.libcephfs.call<Buffer>('readFile', path)).split('\n')
         const brief = (line: string): string => `${line.slice(0, 8)} ${line.length}`
         const byClient = lines.map((_, id) => found.filter(line => line.startsWith(`${id} `)).map(brief))
