@@ -3,7 +3,7 @@
   the other has made: by path, in listings, and through archives in both directions.
 */
 import { createReadStream } from 'node:fs'
-import { writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { connect, constants } from '@cephwire/fs'
 import { exportTar, importTar } from '@cephwire/fs/tar'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
@@ -12,11 +12,13 @@ import { kernelNeeds, kernelsUnderTest, startKernel } from '@cephwire/testing/ke
 import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
+import { checkAppends, checkResumes, ROUNDS } from '../real/model/growing.js'
 import { kernelSide, ourSide } from './sides.js'
 import { Tree } from './tree.js'
 import type { CephFs } from '@cephwire/fs'
 import type { Cluster } from '@cephwire/testing/ceph'
 import type { Kernel } from '@cephwire/testing/kernel'
+import type { Site } from '../real/model/growing.js'
 import type { Entry, Side } from './sides.js'
 
 const STEPS = sized(200, 3000)
@@ -36,7 +38,7 @@ for (const release of releasesUnderTest()) {
   describeWithCeph(`CephFS beside the kernel (${release})`, { release, programs }, () => {
     for (const version of kernelsUnderTest()) {
       describeWith(`Linux ${version}`, [...kernelNeeds(version), 'python3', 'GNU tar'], () => {
-        const stops: (() => Promise<void>)[] = []
+        const stops: (() => unknown)[] = []
         let [cluster, kernel, fs, mount] = [] as unknown as [Cluster, Kernel, CephFs, string]
         let [ours, theirs] = [] as unknown as [Side, Side]
 
@@ -135,6 +137,30 @@ for (const release of releasesUnderTest()) {
             expect(keeping, who).to.deep.equal(['open'])
           }
         })
+
+        async function siteIn(dir: string): Promise<Site> {
+          await fs.mkdir(dir)
+          return {
+            fs,
+            dir,
+            async connect(options) {
+              const client = await connect({ conf: cluster.conf, uid: 0, gid: 0, ...options })
+              stops.unshift(() => client.destroy())
+              return client
+            },
+            evict: id => cluster.ceph(['tell', 'mds.a', 'session', 'evict', `id=${id}`]),
+            defer: cleanUp => stops.unshift(cleanUp),
+            readBack: path => kernel.mustRun(`cat ${mount}${path} >copy`).then(() => readFile(`${kernel.dir}/copy`))
+          }
+        }
+
+        it(`Linux ${version} reads every line that several clients append to a file in its cache (seed ${SEED}, ${ROUNDS} rounds)`, async () => {
+          await checkAppends(await siteIn('/logs'))
+        })
+
+        it(`Linux ${version} reads the whole of an upload that was killed and resumed (seed ${SEED}, ${ROUNDS} rounds)`, async () => {
+          await checkResumes(await siteIn('/uploads'))
+        }).timeout(sized(180_000, 600_000))
 
         it(`in ${STEPS} random changes, Linux ${version} and the client see what the other has made (seed ${SEED})`, async () => {
           const [random, root] = [createRandom(SEED), '/tree']

@@ -1,124 +1,26 @@
-/*
-  The model test of files that only grow: several clients append to one log, and uploads are killed and resumed from the size.
-*/
-import { connect as connectTcp } from 'node:net'
-import { Duplex } from 'node:stream'
-import { pipeline } from 'node:stream/promises'
-import { setTimeout } from 'node:timers/promises'
-import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
-import { expect } from 'chai'
-import { CREAT, serve, WRITE } from '../../support/sftp-client.js'
 import { describeWithTestbed } from '../fixture.js'
-import { dataOf, verifyEqual } from './content.js'
-import { STRIPE_UNIT } from './file.js'
-import type { Socket } from 'node:net'
-import type { CephFs } from '@cephwire/fs'
-
-const ROUNDS = sized(3, 21)
-const LINES_PER_CLIENT = 20
-const SFTP_BYTES = 32 * 1024
-/** Time for which the other OSDs go on while one gets nothing. A shorter one could only miss a gap. */
-const STALL_MS = 200
-
-type Upload = (fs: CephFs, path: string, start: number, data: Buffer) => Promise<unknown>
-
-const uploads: readonly Upload[] = [
-  (fs, path, start, data) => pipeline([data], fs.createWriteStream(path, { flags: 'r+', start })),
-  async (fs, path, start, data) => (await fs.open(path, 'r+')).write(data, { position: start }),
-  async (fs, path, start, data) => {
-    const { client, stream, ended } = serve(fs)
-    const send = async (): Promise<unknown> => {
-      const handle = await (await client.init()).open(path, WRITE | CREAT)
-      const offsets = Array.from({ length: Math.ceil(data.length / SFTP_BYTES) }, (_, i) => i * SFTP_BYTES)
-      return Promise.all(
-        offsets.map(at => client.call('write', handle, BigInt(start + at), data.subarray(at, at + SFTP_BYTES)))
-      )
-    }
-    await Promise.race([send(), ended]).finally(() => stream.destroy())
-    await ended
-  }
-]
+import { checkAppends, checkResumes, ROUNDS } from './growing.js'
+import type { Site } from './growing.js'
 
 describeWithTestbed(testbed => {
   describe(`the model of growing files, beside libcephfs (seed ${SEED}, ${ROUNDS} rounds)`, () => {
+    const begin = async (): Promise<Site> => ({
+      ...(await testbed.begin()),
+      erasureCodedPool: testbed.first.erasureCodedPool,
+      connect: options => testbed.connect(options),
+      evict: id => testbed.evict(id),
+      failOver: () => testbed.first.failOver(),
+      defer: cleanUp => testbed.defer(cleanUp),
+      readBack: path => testbed.libcephfs.call<Buffer>('readFile', path)
+    })
+
     it('every line that several clients append to one file is there once, whole and in the order of its client, also through a failover', async () => {
-      const random = createRandom(SEED)
-      const { fs, dir } = await testbed.begin()
-      const clients = [fs, await testbed.connect(), await testbed.connect()]
-      for (let round = 0; round < ROUNDS; round++) {
-        const path = `${dir}/${round}`
-        await fs.writeFile(path, '')
-        const layout = { stripeUnit: STRIPE_UNIT, objectSize: 2 * STRIPE_UNIT, stripeCount: round % 3 === 1 ? 2 : 1 }
-        await fs.setLayout(path, { ...layout, pool: round % 3 === 2 ? testbed.first.erasureCodedPool : undefined })
-        // The objects may still have the data that this truncation removes.
-        await fs.writeFile(path, dataOf(round, 3 * STRIPE_UNIT))
-        await fs.truncate(path)
-        const lengthOf = (): number => random.below(random.below(4) === 0 ? 3 * STRIPE_UNIT : 100)
-        const lines = clients.map((_, id) =>
-          Array.from({ length: LINES_PER_CLIENT }, (_, n) => `${id} ${n} ${'x'.repeat(lengthOf())}.`)
-        )
-        const append = async (client: CephFs, id: number): Promise<void> => {
-          const handle = (id + round) % 3 === 0 ? undefined : await client.open(path, 'a')
-          for (const line of lines[id]!) await (handle?.write(`${line}\n`) ?? client.appendFile(path, `${line}\n`))
-          await handle?.close()
-        }
-        // Striped files are left out, since an MDS that has to recover their size gets it wrong.
-        await Promise.all([...clients.map(append), round % 6 === 0 && testbed.first.failOver()])
-        const found = String(await testbed.libcephfs.call<Buffer>('readFile', path)).split('\n')
-        const brief = (line: string): string => `${line.slice(0, 8)} ${line.length}`
-        const byClient = lines.map((_, id) => found.filter(line => line.startsWith(`${id} `)).map(brief))
-        expect(byClient, 'the lines of each client').to.deep.equal(lines.map(each => each.map(brief)))
-        expect(found, 'all lines').to.have.length(clients.length * LINES_PER_CLIENT + 1)
-      }
+      await checkAppends(await begin())
     })
 
     it('an upload that is killed while one OSD is slow leaves a prefix, and is complete after a resume from its size', async () => {
-      const random = createRandom(SEED)
-      const { fs, dir } = await testbed.begin()
-      await fs.setLayout(dir, { stripeUnit: STRIPE_UNIT, objectSize: STRIPE_UNIT })
-      for (let round = 0; round < ROUNDS; round++) {
-        const [path, upload] = [`${dir}/${round}`, uploads[round % uploads.length]!]
-        const content = dataOf(round, 80 * STRIPE_UNIT + random.below(STRIPE_UNIT))
-        const start = random.below(3 * STRIPE_UNIT)
-        await fs.writeFile(path, content.subarray(0, start))
-
-        // The first connection that has carried this much takes nothing more. As after SIGKILL, the MDS is told nothing afterwards.
-        const limit = (2 + random.below(8)) * STRIPE_UNIT
-        const sockets: Socket[] = []
-        const state = { hasStalled: false, isKilled: false, onStall: (): void => undefined }
-        const stalled = new Promise<void>(resolve => (state.onStall = resolve))
-        const victim = await testbed.connect({
-          dial: ({ host, port }) => {
-            const socket = connectTcp({ host, port, noDelay: true })
-            sockets.push(socket)
-            const link = new Duplex({
-              read: () => undefined,
-              write(bytes: Buffer, _, done) {
-                if (state.isKilled) return
-                if (state.hasStalled || socket.bytesWritten + bytes.length < limit)
-                  return void socket.write(bytes, done)
-                state.hasStalled = true
-                state.onStall()
-              }
-            })
-            socket.on('data', bytes => link.push(bytes)).on('error', () => undefined)
-            return link
-          }
-        })
-        testbed.defer(() => sockets.forEach(socket => socket.destroy()))
-        const killed = Promise.allSettled([upload(victim, path, start, content.subarray(start))])
-        await stalled
-        await setTimeout(STALL_MS)
-        state.isKilled = true
-        await testbed.evict(victim.mon.globalId)
-        await Promise.all([victim.destroy(), killed])
-
-        const { size } = await fs.stat(path)
-        expect(size, 'the size after the kill').to.be.within(start, content.length - 1)
-        await upload(fs, path, size, content.subarray(size))
-        verifyEqual(`After a resume, ${path}`, await testbed.libcephfs.call<Buffer>('readFile', path), content)
-      }
+      await checkResumes(await begin())
     }).timeout(sized(180_000, 600_000))
   })
 })
