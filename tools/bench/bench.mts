@@ -17,6 +17,7 @@ const usage = `npm run bench -- [options]
   --compare FILE   show the results of an earlier --json, too
   --checkout DIR   measure the built packages of another checkout
   --beside DIR     compare with the built packages of another checkout, and not with Ceph's programs
+  --far            run the timed programs over a link with a round trip of 40 ms
 
 Needs Ceph, a C compiler and librados: apt install ceph-mon ceph-mgr ceph-osd ceph-common gcc librados-dev
 The NBD rows also need: apt install qemu-utils qemu-block-extra libnbd-bin fio
@@ -33,6 +34,7 @@ const { values } = parseArgs({
     json: { type: 'string' },
     compare: { type: 'string' },
     beside: { type: 'string' },
+    far: { type: 'boolean', default: false },
     checkout: { type: 'string', default: join(import.meta.dirname, '../..') }
   }
 })
@@ -57,7 +59,8 @@ if (wanted.length === 0) fail('No row is left to measure')
 
 const results: Result[] = []
 try {
-  for (const group of wanted) for await (const result of measure(group, rounds, directory, beside)) results.push(result)
+  for (const group of wanted)
+    for await (const result of measure(group, rounds, directory, { beside, isFar: values.far })) results.push(result)
 } finally {
   // A program that fails must not discard the rows before it.
   const report: Report = { date: new Date().toISOString().slice(0, 10), machine: describeMachine(), results }

@@ -21,11 +21,15 @@ export interface SlowLink {
 
 const SOCKET_OPTIONS = { noDelay: true, allowHalfOpen: true }
 
-/** Starts a relay for each port of the monitors and the OSDs, and compiles the library into `directory`. */
+/** Starts a relay for each port of the monitors, the OSDs and the MDSs, and compiles the library into `directory`. */
 export async function startSlowLink(cluster: Cluster, directory: string): Promise<SlowLink> {
   const library = join(directory, 'slow-link.so')
   await promisify(execFile)('cc', ['-shared', '-fPIC', '-o', library, join(import.meta.dirname, 'slow-link.c')])
-  const maps = JSON.stringify([await cluster.ask('mon dump'), await cluster.ask('osd dump')])
+  const maps = JSON.stringify([
+    await cluster.ask('mon dump'),
+    await cluster.ask('osd dump'),
+    await cluster.ask('fs dump')
+  ])
   const ports = new Set(maps.match(/(?<=127\.0\.0\.1:)[1-9]\d*/g)?.map(Number))
   const servers = [...ports].map(port =>
     createServer(SOCKET_OPTIONS, client => relay(client, port)).listen(port, '127.0.0.2')
