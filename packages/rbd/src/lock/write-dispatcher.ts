@@ -13,6 +13,7 @@ import { HeadMap } from '../io/head-map.js'
 import { ObjectQueue } from '../io/object-queue.js'
 import { dataPoolFor, ObjectWriter } from '../io/object-writer.js'
 import { isSameForWrites } from './lease.js'
+import { RequestOrder } from './request-order.js'
 import type { OpOptions, Pool, Rados } from '@cephwire/rados'
 import type { ImageCtx } from '../core/image-ctx.js'
 import type { WriteProgress } from '../core/wait.js'
@@ -21,6 +22,7 @@ import type { IoGate } from './io-gate.js'
 import type { Lease } from './lease.js'
 import type { OwnedLocks } from './owned-locks.js'
 import type { Ownership } from './ownership.js'
+import type { OrderedRequest } from './request-order.js'
 
 /** Maximum size of `WriteDispatcher#modifiedObjects`. */
 const MAX_MODIFIED_OBJECTS = 2 ** 20
@@ -73,6 +75,7 @@ export class WriteDispatcher {
   #preparing: Promise<void> | undefined
   /** Image write requests that have been submitted and have not yet completed. */
   readonly #requests = new Set<Promise<unknown>>()
+  readonly #order = new RequestOrder()
   /**
    * Whether a failed write op might still be executed by an OSD. If so, this client never releases the exclusive lock,
    * so the next client that needs the lock has to break it.
@@ -110,12 +113,18 @@ export class WriteDispatcher {
       )
       return settleAll([work(writer), this.#updateMtime(rados)])
     }
-    const written = this.#host.gate.ioLock
-      .shared(() => this.#withContext(caller, write), abandoned)
-      .catch((error: unknown) => {
-        // The caller has had its error, which flush() must not repeat.
-        if (error !== abandoned?.reason) throw error
-      })
+    const writeInOrder = async (): Promise<void> => {
+      const request = this.#order.add()
+      try {
+        await this.#withContext(caller, write, request)
+      } finally {
+        this.#order.remove(request)
+      }
+    }
+    const written = this.#host.gate.ioLock.shared(writeInOrder, abandoned).catch((error: unknown) => {
+      // The caller has had its error, which flush() must not repeat.
+      if (error !== abandoned?.reason) throw error
+    })
     return track(this.#requests, written)
   }
 
@@ -152,12 +161,21 @@ export class WriteDispatcher {
   }
 
   /** Runs `work` with the context of the current header, and again if another client changes the header meanwhile. */
-  async #withContext(caller: WriteCaller, work: (context: WriteContext) => Promise<unknown>): Promise<void> {
+  async #withContext(
+    caller: WriteCaller,
+    work: (context: WriteContext) => Promise<unknown>,
+    request?: OrderedRequest
+  ): Promise<void> {
     for (;;) {
       caller.abandoned?.throwIfAborted()
       const context = this.#preparedContext()
       if (context === undefined) {
         await this.#prepare(caller).finally(() => caller.abandoned?.throwIfAborted())
+        continue
+      }
+      const turn = request && this.#order.tryStart(request, context.image.header)
+      if (turn !== undefined) {
+        await raceSignal(turn, caller.abandoned)
         continue
       }
       try {
