@@ -150,6 +150,17 @@ describe('a forwarded request that is repeated', () => {
     expect(image.size).to.equal(2 * SIZE)
   })
 
+  it('a request goes on if librbd reports EROFS and takes the lock back, although it remembers that result', async () => {
+    let failed: Buffer | undefined
+    await ownLock((await f.connect()).pool, image, async ({ id, reply }, notify) => {
+      if (failed?.equals(id) === true) return reply(-Errno.EROFS)
+      await reply(0)
+      void announce(notify, id, encode(s32, failed === undefined ? -Errno.EROFS : 0))
+      failed ??= Buffer.from(id)
+    })
+    await image.resize(2 * SIZE)
+  })
+
   it('a request fails with EROFS if an owner that keeps the lock reports it twice', async () => {
     await ownLock((await f.connect()).pool, image, async ({ id, reply }, notify) => {
       await reply(0)
