@@ -245,6 +245,7 @@ describeWithTestbed(testbed => {
       await fs.setXattr(`${dir}/named`, 'system.posix_acl_access', encodeAcl(acl))
       await fs.symlink('closed/open/file', `${dir}/link`)
       await fs.createSnapshot(dir, 's')
+      await fs.createSnapshot(`${dir}/tmp`, 'kept')
       const errors: Error[] = []
       const { client } = await begin(dir, { onError: error => errors.push(error) }, { uid: 5, gid: 6 })
       const opening =
@@ -264,7 +265,9 @@ describeWithTestbed(testbed => {
         ['posix-rename', 'shared/dir', 'tmp/moved'],
         ['hardlink', 'secret', 'tmp/linked'],
         ['mkdir', '.snap/new', NO_ATTRS],
-        ['rmdir', '.snap/s']
+        ['rmdir', '.snap/s'],
+        ['rmdir', 'tmp/.snap/kept'],
+        ['rename', 'tmp/.snap/kept', 'tmp/.snap/moved']
       ]
       const allowed: [string, ...Value[]][] = [
         ...['public', 'named', 'tmp/file', '.snap/s/tmp/file'].map(opening(READ)),
@@ -274,7 +277,9 @@ describeWithTestbed(testbed => {
         ['rename', 'tmp/second', 'shared/second'],
         ['posix-rename', 'shared/dir', 'shared/moved'],
         ['posix-rename', 'shared/moved', 'shared/dir'],
-        ['remove', 'shared/second']
+        ['remove', 'shared/second'],
+        ['mkdir', 'shared/.snap/new', NO_ATTRS],
+        ['rmdir', 'shared/.snap/new']
       ]
       for (const request of allowed) expect(await client.status(...request), request.join(' ')).to.equal('ok')
       for (const request of refused)
