@@ -164,6 +164,17 @@ describe('streams', () => {
       })
       expect(scene.osds.ops).to.deep.equal([])
     })
+
+    it(`${name} appends a piece that is larger than a chunk as one append`, async () => {
+      const scene = await start()
+      const lengths: number[] = []
+      // Each append is charged with its length. The refusal spares the script a larger max size.
+      scene.client.quotas.charge = (_call, _realms, resource, amount) =>
+        Promise.resolve(resource === 'files' || lengths.push(amount) < 2 ? amount : undefined)
+      const pieces = [Buffer.from('head'), Buffer.alloc(5 * MiB), Buffer.from('tail')]
+      expect(await rejection(append(scene, pieces))).to.include({ code: 'EDQUOT' })
+      expect(lengths).to.deep.equal([4, 5 * MiB])
+    })
   }
 
   it('a read stream whose handle is closed in the same turn closes without an error', async () => {
