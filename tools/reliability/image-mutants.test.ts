@@ -152,7 +152,7 @@ const mechanisms: readonly Mutant[] = [
   mechanism(
     'the lock moves during a shrink',
     'lock/operation.ts',
-    ['const endDeferral = lock.deferHandover()', 'const endDeferral = () => {}'],
+    [', lock.deferHandover())', ')'],
     [SHRINK, 'gets it when the shrink has ended']
   ),
   mechanism(

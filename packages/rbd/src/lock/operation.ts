@@ -5,7 +5,6 @@
   the attempt ends with HandedOver. `Operation#runAlone()` defers that.
 */
 import { encode } from '@cephwire/codec'
-import { setTimer, systemClock } from '@cephwire/internal'
 import { ignoreErrno } from '@cephwire/rados/internal'
 import { headerOid } from '../core/header.js'
 import { bindImageCtx, refreshImageCtx } from '../core/image-ctx.js'
@@ -194,16 +193,13 @@ export class Operation {
 
   /**
    * Makes the operations that block writes wait until this attempt of a shrink has ended. Clients that ask for the lock wait
-   * too, since the next owner would have to start over. After MAX_BLOCK_MS they get the lock, and the shrink becomes a request
-   * to one of them, which keeps the lock to the end.
+   * too: the next owner would have to start over, and could first take a snapshot of the half-trimmed image.
    */
   runAlone(): void {
     // Without a cursor, writes stay blocked.
     if (this.#cursor === undefined || this.#isAlone) return
     const lock = this.#lock!
-    const endDeferral = lock.deferHandover()
-    this.#aloneCleanups.push(lock.gate.beginShrink(), endDeferral)
-    if (this.#remoteRequest === undefined) this.#aloneCleanups.push(setTimer(systemClock, MAX_BLOCK_MS, endDeferral))
+    this.#aloneCleanups.push(lock.gate.beginShrink(), lock.deferHandover())
   }
 
   get #isAlone(): boolean {

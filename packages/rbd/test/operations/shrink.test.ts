@@ -79,7 +79,7 @@ describe('a shrink', () => {
     expect((await f.listObjects('data')).filter(oid => oid.startsWith(image.objectPrefix))).to.have.length(2)
   })
 
-  it('a shrink that takes more than 10 s hands the lock over to a writer', async () => {
+  it('a shrink that takes more than 10 s keeps the lock, and a writer gets it afterwards', async () => {
     const other = await openElsewhere()
     const size = 2 ** 24 * OBJECT
     await image.disableFeatures(['object-map'])
@@ -88,9 +88,10 @@ describe('a shrink', () => {
     const aborter = new AbortController()
     const shrunk = rejection(image.resize(SMALL, { allowShrink: true, concurrency: 1, signal: aborter.signal }))
     await until('the shrink has begun', () => other.parent?.overlap === SMALL)
-    await other.write('x', { offset: 0, timeout: 0 })
+    expect(await rejection(other.write('x', { offset: 0, timeout: 20_000 }))).to.include({ code: 'EBUSY' })
     aborter.abort()
     await shrunk
+    await other.write('x', { offset: 0, timeout: 0 })
     expect([other.size, await other.isExclusiveLockOwner()]).to.deep.equal([size, true])
   })
 
