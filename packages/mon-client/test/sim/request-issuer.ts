@@ -130,8 +130,8 @@ export class RequestIssuer {
     const { prefix, work, resend, input, output } = command
     const token = `${prefix.replace(' ', '-')}-${++this.#tokens}`
     const { call, expected } = this.#optionsFor(client, command)
-    // The client does not know these commands, so by default it resends the read and not the writes.
-    const isDefault = resend === (prefix === 'sim read') && this.#tokens % 2 === 0
+    // The client does not know these commands, so by default it resends those that are described as reads.
+    const isDefault = resend === (prefix !== 'sim write') && this.#tokens % 2 === 0
     const options = {
       ...call,
       ...(input === 0 ? {} : { input: new Uint8Array(input) }),
