@@ -20,7 +20,12 @@ const LIVENESS = 'mon-client/src/session/liveness.ts'
 /** One mutation for each class of bug. */
 const bugs: readonly Mutant[] = [
   bug('a new session does not resend pending requests', REQUESTS, 'this.#queue.sessionOpened()', 'void 0'),
-  bug('resend: false is ignored', REQUESTS, 'resend !== false', 'true'),
+  bug(
+    'resend: false is ignored',
+    REQUESTS,
+    '(resend ?? isRepeatable?.() ?? true)',
+    '(resend === false || (isRepeatable?.() ?? true))'
+  ),
   bug(
     'a late reply settles another request',
     REQUESTS,

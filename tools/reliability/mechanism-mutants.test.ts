@@ -219,15 +219,15 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     what: 'preferring the monitor of targetRank',
     fault: 'Each other monitor that wins the hunt has to be left again, with a pause.',
     file: 'mon-client/src/session/monmap.ts',
-    code: 'return this.prioritize(targets)',
-    instead: 'return targets',
+    code: 'unionOfTargets(this.prioritize(targets), inherited)',
+    instead: 'unionOfTargets(targets, inherited)',
     tests: ['test/core.test.ts', 'ends up on the monitor of that rank']
   },
   {
     what: 'reloading a rejected key',
     fault: 'The key is rotated while the client runs.',
     file: 'mon-client/src/session/mon-connection.ts',
-    code: 'else if (!(await reloadKey(error, key, init))) throw error',
+    code: 'else await reloadKey(error, key, init)',
     instead: 'else throw error',
     tests: ['test/connect.test.ts', 'rereads its keyring']
   },
@@ -275,7 +275,7 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     what: "the check of a watcher's caps",
     fault: 'Monitors silently drop a subscription for which the client lacks the caps.',
     file: 'mon-client/src/subscriptions/caps.ts',
-    code: "if (error.code === 'EACCES') return true",
+    code: "else if (error.code === 'EACCES') this.#refused.add(caps)",
     instead: '',
     tests: ['test/subscriptions/caps.test.ts', 'names the missing caps']
   },
@@ -283,8 +283,8 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
     what: 'cluster reset detection',
     fault: 'After a restore from a backup, monitors never reply to a subscription from a higher epoch.',
     file: 'mon-client/src/core.ts',
-    code: 'if (++this.#sessions > 1)',
-    instead: 'if (false)',
+    code: 'if (!isFirst) {',
+    instead: 'if (false) {',
     tests: ['test/core.test.ts', 'continues from a lower epoch']
   },
   {
