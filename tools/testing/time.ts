@@ -42,7 +42,10 @@ export function installFakeTimers(config?: Parameters<typeof install>[0]): Retur
  * @returns A function that restores real time. Timers that are still pending then never fire.
  */
 export function stepTime(stepMs = 1): () => void {
+  const uptimeMs = Number(process.hrtime.bigint() / 1_000_000n)
   const clock = installFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'], shouldClearNativeTimers: true })
+  // A fake clock starts at 0. A client that has connected before would wait for the machine's uptime before it reconnects.
+  clock.tick(uptimeMs + 1)
   const steps = setInterval(() => clock.tick(stepMs), 1)
   return () => {
     clearInterval(steps)
