@@ -32,6 +32,11 @@ describe('stringifyJson()', () => {
     )
   })
 
+  it('stringifyJson() keeps a string of digits beside a bigint a string, and keeps the key __proto__', () => {
+    const value = { a: `:${MAX}`, b: -MAX, ['__proto__']: MAX }
+    expect(stringifyJson(value)).to.equal(`{"a":":${MAX}","b":-${MAX},"__proto__":${MAX}}`)
+  })
+
   it('stringifyJson() serializes the contents of a Map and a Set', () => {
     expect(stringifyJson({ a: new Map([[1n, new Set([MAX])]]) })).to.equal('{"a":{"1":[18446744073709551615]}}')
     expect(stringifyJson(new Map([[{ b: 1 }, 2]]))).to.equal('[{"key":{"b":1},"val":2}]')

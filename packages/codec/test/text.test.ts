@@ -20,13 +20,27 @@ describe('strings', () => {
 
   it('strings round-trip with UTF-8 characters of one to four bytes at various positions', () => {
     for (const character of ['ä', '→', '😀', '\u0000']) {
-      for (const pad of [0, 1, 9, 30, 95, 96, 97, 300]) {
+      for (const pad of [0, 1, 9, 30, 45, 46, 47, 48, 300]) {
         const value = 'x'.repeat(pad) + character + 'y'
         const bytes = new Writer().string(value).finish()
         expect(toHex(bytes.subarray(4))).to.equal(Buffer.from(value).toString('hex'))
         expect(new Reader(bytes).string()).to.equal(value)
       }
     }
+  })
+
+  it('Writer#string() encodes the characters at each bound of UTF-8, whatever capacity is left', () => {
+    for (const repeats of [1, 10]) {
+      const value = '\x7f\x80\u07ff\u0800\ud7ff\ue000\uffff'.repeat(repeats)
+      const expected = Buffer.from(value)
+      for (let capacity = 0; capacity < expected.length + 8; capacity++) {
+        expect(new Writer(capacity).string(value).finish(), `${capacity}`).to.deep.equal(withLength(expected))
+      }
+    }
+  })
+
+  it('Writer#string() rejects a lone surrogate in a long string', () => {
+    expect(() => new Writer().string(`${'x'.repeat(100)}\ud800`)).to.throw(CodecError, 'lone surrogate')
   })
 
   it('decoding a string preserves a byte order mark', () => {

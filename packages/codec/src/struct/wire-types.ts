@@ -12,7 +12,8 @@ import { dumpInt, dumpUnsigned, jsonDecorator, stringifyJson, withBigintJson, wi
 import { compareUtf8 } from '../std-order.js'
 import { checkBounded, checkInner, checkLength } from './check-declaration.js'
 import { CodecError, encodingError } from '../errors.js'
-import type { Codec, Decode } from '../codec.js'
+import type { Codec, Decode, Encode } from '../codec.js'
+import type { Features } from '../features.js'
 import type { JsonInteger } from '../json.js'
 import type { CountLimit } from '../limits.js'
 import type { Reader } from '../reader.js'
@@ -55,13 +56,9 @@ export type Json<W extends { readonly json: (value: never) => unknown }> = Retur
 const identity = <T>(value: T): T => value
 const ascending = <T extends number | bigint>(a: T, b: T): number => (a < b ? -1 : a > b ? 1 : 0)
 
-const int = (
-  decode: Decode<number>,
-  encode: (w: Writer, value: number) => unknown,
-  min: number
-): WireType<number, number> => ({
+const int = (decode: Decode<number>, encode: Encode<number>, min: number): WireType<number, number> => ({
   decode,
-  encode: (w, value) => void encode(w, value),
+  encode,
   json: identity,
   min,
   zero: 0,
@@ -70,75 +67,68 @@ const int = (
 
 const bigint = (
   decode: Decode<bigint>,
-  encode: (w: Writer, value: bigint) => unknown,
+  encode: Encode<bigint>,
   json: (value: bigint) => JsonInteger
-): WireType<bigint, JsonInteger> => ({
-  decode,
-  encode: (w, value) => void encode(w, value),
-  json,
-  min: 8,
-  zero: 0n,
-  compare: ascending
-})
+): WireType<bigint, JsonInteger> => ({ decode, encode, json, min: 8, zero: 0n, compare: ascending })
 
 /** Unsigned 8-bit integer. */
 export const u8: WireType<number, number> = int(
   r => r.u8(),
-  (w, value) => w.u8(value),
+  (w, value) => void w.u8(value),
   1
 )
 /** Unsigned 16-bit little-endian integer. */
 export const u16: WireType<number, number> = int(
   r => r.u16(),
-  (w, value) => w.u16(value),
+  (w, value) => void w.u16(value),
   2
 )
 /** Unsigned 32-bit little-endian integer. */
 export const u32: WireType<number, number> = int(
   r => r.u32(),
-  (w, value) => w.u32(value),
+  (w, value) => void w.u32(value),
   4
 )
 /** Signed 8-bit integer. */
 export const s8: WireType<number, number> = int(
   r => r.s8(),
-  (w, value) => w.s8(value),
+  (w, value) => void w.s8(value),
   1
 )
 /** Signed 16-bit little-endian integer. */
 export const s16: WireType<number, number> = int(
   r => r.s16(),
-  (w, value) => w.s16(value),
+  (w, value) => void w.s16(value),
   2
 )
 /** Signed 32-bit little-endian integer. */
 export const s32: WireType<number, number> = int(
   r => r.s32(),
-  (w, value) => w.s32(value),
+  (w, value) => void w.s32(value),
   4
 )
 /** 32-bit little-endian floating-point number (IEEE 754). */
 export const f32: WireType<number, number> = int(
   r => r.f32(),
-  (w, value) => w.f32(value),
+  (w, value) => void w.f32(value),
   4
 )
 /** 64-bit little-endian floating-point number (IEEE 754). */
 export const f64: WireType<number, number> = int(
   r => r.f64(),
-  (w, value) => w.f64(value),
+  (w, value) => void w.f64(value),
   8
 )
 /** Unsigned 64-bit little-endian integer, as a bigint. */
 export const u64: WireType<bigint, JsonInteger> = bigint(
   r => r.u64(),
-  (w, value) => w.u64(value),
+  (w, value) => void w.u64(value),
   dumpUnsigned
 )
 /** Signed 64-bit little-endian integer, as a bigint. */
 export const s64: WireType<bigint, JsonInteger> = bigint(
   r => r.s64(),
-  (w, value) => w.s64(value),
+  (w, value) => void w.s64(value),
   dumpInt
 )
 
@@ -267,14 +257,40 @@ export function adapt<T, J>(type: WireType<T, J>, changes: NoInfer<Partial<WireT
   }
 }
 
+/** Most long lists hold u32. They get loops of their own, in which V8 inlines the call: that is twice as fast. */
+const isU32 = (item: SomeWireType): boolean => item === u32
+
+function decodeU32s(r: Reader, count: number): number[] {
+  const items = new Array<number>(count)
+  for (let i = 0; i < count; i++) items[i] = r.u32()
+  return items
+}
+
+function encodeElements<T>(w: Writer, item: WireType<T>, items: readonly T[], features: Features): void {
+  let i = 0
+  try {
+    if (isU32(item)) for (; i < items.length; i++) w.u32(items[i] as number)
+    else for (; i < items.length; i++) item.encode(w, items[i]!, features)
+  } catch (error) {
+    throw encodingError(error, `[${i}]`)
+  }
+}
+
 /** Declares a std::vector, std::list or std::deque. */
 export function list<T, J>(item: WireType<T, J>, limit?: CountLimit): WireType<readonly T[], readonly J[]> {
   checkElement('list', 'element', item)
   limit &&= { ...limit }
   const empty: readonly T[] = EMPTY_LIST
   return {
-    decode: r => (checkReader(r).skipIfEmpty() ? empty : r.list(item.decode, item.min, limit)),
-    encode: (w, items, features) => void checkWriter(w).list(items, (w, value) => item.encode(w, value, features)),
+    decode(r) {
+      if (checkReader(r).skipIfEmpty()) return empty
+      return isU32(item) ? (decodeU32s(r, r.count(4, limit)) as T[]) : r.list(item.decode, item.min, limit)
+    },
+    encode(w, items, features) {
+      checkWriter(w)
+      if (Array.isArray(items)) encodeElements(w.u32(items.length), item, items, features)
+      else w.list(items, (w, value) => item.encode(w, value, features))
+    },
     json: items => withBigintJsonIfNeeded(items.map(value => item.json(value))),
     min: 4,
     zero: empty
@@ -291,13 +307,7 @@ export function array<T, J>(item: WireType<T, J>, length: number): WireType<read
       checkWriter(w)
       checkObject('std::array', items, 'entries')
       if (items.length !== length) throw new CodecError(`Expected ${length} elements, got ${items.length}`)
-      for (const [i, value] of items.entries()) {
-        try {
-          item.encode(w, value, features)
-        } catch (error) {
-          throw encodingError(error, `[${i}]`)
-        }
-      }
+      encodeElements(w, item, items, features)
     },
     json: list(item).json,
     min: length * item.min,
@@ -336,9 +346,9 @@ function mapOf<K extends string | number | bigint, V, J>(
   limit?: CountLimit
 ): WireType<ReadonlyMap<K, V>, Readonly<Record<string, J>>> {
   const min = key.min + value.min
-  const ordered = (entries: ReadonlyMap<K, V>): ReadonlyMap<K, V> => {
+  const ordered = (entries: ReadonlyMap<K, V>): readonly (readonly [K, V])[] => {
     checkObject('map', entries, 'get')
-    return compare === undefined ? entries : new Map([...entries].sort(([a], [b]) => compare(a, b)))
+    return compare === undefined ? [...entries] : [...entries].sort((a, b) => compare(a[0], b[0]))
   }
   // Plain JavaScript can declare keys that are objects, and String() would give all of them the same name.
   const nameOf = (k: K): string => {
@@ -350,11 +360,16 @@ function mapOf<K extends string | number | bigint, V, J>(
     decode: r => (checkReader(r).skipIfEmpty() ? empty : r.map(key.decode, value.decode, min, limit)),
     encode(w, entries, features) {
       checkWriter(w)
-      w.map(
-        ordered(entries),
-        (w, k) => key.encode(w, k, features),
-        (w, v) => value.encode(w, v, features)
-      )
+      const sorted = ordered(entries)
+      w.u32(sorted.length)
+      for (const [k, v] of sorted) {
+        try {
+          key.encode(w, k, features)
+          value.encode(w, v, features)
+        } catch (error) {
+          throw encodingError(error, `[${String(k)}]`)
+        }
+      }
     },
     json: entries =>
       withBigintJsonIfNeeded(Object.fromEntries(Array.from(ordered(entries), ([k, v]) => [nameOf(k), value.json(v)]))),

@@ -2,11 +2,11 @@
   uuid_d                                     src/include/uuid.h
     16 bytes in the order of the text form
 */
-import { toBytes } from '../bytes.js'
+import { fromHex, toBytes } from '../bytes.js'
 import { checkReader, checkWriter } from '../check-cursor.js'
 import { checkType } from '../check.js'
 import { CodecError } from '../errors.js'
-import { decodeUtf8, textView } from '../text.js'
+import { decodeUtf8 } from '../text.js'
 import type { WireType } from '../struct/wire-types.js'
 
 /** A UUID, such as a cluster's fsid, as a lowercase string of 36 characters. */
@@ -22,12 +22,12 @@ const DIGITS = toBytes('0123456789abcdef')
  * Reusable buffer for formatting a UUID. A large osdmap holds tens of thousands of UUIDs, and string concatenation is
  * far slower.
  */
-const scratch = textView(toBytes('-'.repeat(36)))
+const scratch = toBytes('-'.repeat(36))
 /** Offset of each byte's two hex digits in a formatted UUID. */
 const DIGIT_OFFSETS: readonly number[] = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34]
 
 /** Cache of the most recently encoded UUID. All of a client's messages carry the same fsid. */
-let lastEncoded = { uuid: NIL_UUID, bytes: new Uint8Array(16) }
+let lastEncoded: { uuid: Uuid; bytes: Uint8Array } = { uuid: NIL_UUID, bytes: new Uint8Array(16) }
 
 /** Codec for `uuid_d`. */
 export const uuidCodec: WireType<Uuid, string> = {
@@ -35,8 +35,7 @@ export const uuidCodec: WireType<Uuid, string> = {
     checkWriter(w)
     if (uuid !== lastEncoded.uuid) {
       checkType('string', uuid, 'UUID')
-      const pairs = parseUuid(uuid).replaceAll('-', '').match(/../g)!
-      lastEncoded = { uuid, bytes: Uint8Array.from(pairs, pair => Number.parseInt(pair, 16)) }
+      lastEncoded = { uuid, bytes: fromHex(parseUuid(uuid).replaceAll('-', '')) }
     }
     w.bytes(lastEncoded.bytes)
   },
