@@ -2,6 +2,7 @@ import { expect } from 'chai'
 import { hexdump } from '../../src/rados/hexdump.js'
 
 const zeros = '00 00 00 00 00 00 00 00  00 00 00 00 00 00 00 00  |................|'
+const spaces = '20 20 20 20 20 20 20 20  20 20 20 20 20 20 20 20  |                |'
 
 /** Inputs, with the hex dumps that `rados getomapval` of Ceph 16.2.15 prints for them. */
 const printed: readonly (readonly [content: string, lines: readonly string[]])[] = [
@@ -18,6 +19,10 @@ const printed: readonly (readonly [content: string, lines: readonly string[]])[]
   ],
   ['\0'.repeat(32), [`00000000  ${zeros}`, `00000010  ${zeros}`, '00000020']],
   ['\0'.repeat(48), [`00000000  ${zeros}`, '*', `00000020  ${zeros}`, '00000030']],
+  [
+    `${' '.repeat(48)}${'\0'.repeat(49)}`,
+    [`00000000  ${spaces}`, '*', `00000030  ${zeros}`, '*', `00000060  00${' '.repeat(48)}|.|`, '00000061']
+  ],
   [
     `${'\0'.repeat(20)}hello\n${'\0'.repeat(100)}x\0`,
     [
