@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { connect } from '@cephwire/rados'
 import { expect } from 'chai'
-import { PROBE_BYTES } from '../../src/objecter/whole-reads.js'
+import { IDLE_PROBE_BYTES } from '../../src/objecter/whole-reads.js'
 import { useSimulation } from '../support/simulation.js'
 import type { Pool, Rados } from '@cephwire/rados'
 
@@ -22,8 +22,8 @@ describe('reads without a length', () => {
 
   for (const [length, roundTrips] of [
     [0, 1],
-    [PROBE_BYTES, 1],
-    [PROBE_BYTES + 1, 2],
+    [IDLE_PROBE_BYTES, 1],
+    [IDLE_PROBE_BYTES + 1, 2],
     [LARGE.length, 2]
   ] as const) {
     it(`a read of the last ${length} bytes of an object takes ${roundTrips} × the round trip`, async () => {
@@ -34,7 +34,13 @@ describe('reads without a length', () => {
     })
   }
 
-  it('400 stuck whole reads leave capacity for a read of 64 MiB', async () => {
+  it('whole reads take one round trip after the read of an object of that size', async () => {
+    await s.time.run(s.pool.read('large'))
+    expect(await s.time.measure(times(5, () => s.pool.read('large')))).to.be.below(2 * ROUND_TRIP_MS)
+  })
+
+  it('400 stuck whole reads leave capacity for a read of 64 MiB, also after a large read', async () => {
+    await s.time.run(s.pool.read('large'))
     s.primary.faults = { silent: true }
     void Promise.allSettled([times(400, () => s.pool.read('a'))])
     await s.time.advance(ROUND_TRIP_MS)
