@@ -92,18 +92,36 @@ async function openMembers(group: Group, members: readonly MemberSpec[], options
   return images
 }
 
-/**
- * Runs `work` while holding a resource, such as the exclusive lock, on every image. `enter` acquires the resource for
- * one image and holds it while its callback runs. `work` receives the values from all `enter` calls.
- */
-function nested<Value, T>(
+/** Function that acquires a resource of an image, such as its exclusive lock, and holds it while `inner` runs. */
+type Enter<Value, T> = (image: ImageCtx, inner: (value: Value) => Promise<T>) => Promise<T>
+
+/** Acquires a resource of all images at once, and runs `work` while holding them. Settles when all are released. */
+async function holdAll<Value, T>(
   images: readonly ImageCtx[],
-  enter: (image: ImageCtx, inner: (value: Value) => Promise<T>) => Promise<T>,
-  work: (values: readonly Value[]) => Promise<T>,
-  values: readonly Value[] = []
+  enter: Enter<Value, T>,
+  work: (values: readonly Value[]) => Promise<T>
 ): Promise<T> {
-  const image = images[values.length]
-  return image === undefined ? work(values) : enter(image, value => nested(images, enter, work, [...values, value]))
+  const held: Promise<T>[] = []
+  const hold = (image: ImageCtx): Promise<Value> =>
+    new Promise((resolve, reject) => {
+      // `inner` may be called synchronously, before `result` exists.
+      const inner = (value: Value): Promise<T> => Promise.resolve(resolve(value)).then(() => result)
+      held.push(enter(image, inner))
+      held.at(-1)!.catch(reject)
+    })
+  const result: Promise<T> = Promise.all(images.map(hold)).then(work)
+  await settleAll([result, ...held])
+  return result
+}
+
+/** Like `holdAll()`, but acquires the lock of the first image alone, so that two clients do not each hold some of the locks. */
+function lockAll<T>(
+  [first, ...others]: readonly ImageCtx[],
+  enter: Enter<Operation, T>,
+  work: (operations: readonly Operation[]) => Promise<T>
+): Promise<T> {
+  if (first === undefined) return work([])
+  return enter(first, operation => holdAll(others, enter, operations => work([operation, ...operations])))
 }
 
 /** Creates a group snapshot. On failure, removes whatever was already created. */
@@ -135,11 +153,11 @@ export async function createGroupSnapshot(
   }
   await updateGroup(group, admin.setRecord(started), { timeout })
   try {
-    const complete = await nested<() => void, SnapshotRecord>(
+    const complete = await holdAll<() => void, SnapshotRecord>(
       images,
       (image, inner) => whileQuiesced({ rados, pool: image.pool, id: image.header.id }, quiesce, options, inner),
       assertions =>
-        nested<Operation, SnapshotRecord>(
+        lockAll<SnapshotRecord>(
           images,
           (image, inner) => withExclusiveLock(image, options, inner),
           operations => {
@@ -195,7 +213,7 @@ export async function rollbackGroup(group: Group, record: SnapshotRecord, option
   if (keyOf(attached) !== keyOf(record.images)) {
     throw invalid(`The images of the group have changed since snapshot ${record.name}`)
   }
-  await nested(
+  await lockAll(
     await openMembers(group, record.images, { signal, timeout }),
     // Do not request the lock from its owner: that would roll back the disk of a running VM.
     (image, inner: (operation: Operation) => Promise<void>) =>
