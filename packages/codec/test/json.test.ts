@@ -33,8 +33,8 @@ describe('stringifyJson()', () => {
   })
 
   it('stringifyJson() keeps a string of digits beside a bigint a string, and keeps the key __proto__', () => {
-    const value = { a: `:${MAX}`, b: -MAX, ['__proto__']: MAX }
-    expect(stringifyJson(value)).to.equal(`{"a":":${MAX}","b":-${MAX},"__proto__":${MAX}}`)
+    const value = { a: `bigint:${MAX}`, b: -MAX, ['__proto__']: MAX }
+    expect(stringifyJson(value)).to.equal(`{"a":"bigint:${MAX}","b":-${MAX},"__proto__":${MAX}}`)
   })
 
   it('stringifyJson() serializes the contents of a Map and a Set', () => {

@@ -1,9 +1,13 @@
-import type { AnyWatcher } from './watcher.js'
+interface Demand {
+  /** The next version that the watcher needs; 0 for the latest. */
+  readonly wanted: bigint
+  readonly onetime: boolean
+}
 
 /** The watchers of one subscription. It counts what they need, so that adding or removing one does not scan the others. */
-export class WatcherSet implements Iterable<AnyWatcher> {
+export class WatcherSet<W extends Demand> implements Iterable<W> {
   /** The version under which each watcher is counted. */
-  readonly #wanted = new Map<AnyWatcher, bigint>()
+  readonly #wanted = new Map<W, bigint>()
   /** Number of watchers that want each version. */
   readonly #counts = new Map<bigint, number>()
   #onetimeCount = 0
@@ -21,7 +25,7 @@ export class WatcherSet implements Iterable<AnyWatcher> {
     return this.#onetimeCount === this.size
   }
 
-  add(watcher: AnyWatcher): void {
+  add(watcher: W): void {
     const counted = this.#wanted.get(watcher)
     if (counted !== undefined) this.#count(counted, -1)
     else if (watcher.onetime) this.#onetimeCount++
@@ -30,12 +34,12 @@ export class WatcherSet implements Iterable<AnyWatcher> {
   }
 
   /** Counts a member again, after the version that it wants may have changed. */
-  update(watcher: AnyWatcher): void {
+  update(watcher: W): void {
     if (this.#wanted.has(watcher)) this.add(watcher)
   }
 
   /** Returns whether the watcher was a member. */
-  delete(watcher: AnyWatcher): boolean {
+  delete(watcher: W): boolean {
     const counted = this.#wanted.get(watcher)
     if (counted === undefined) return false
     this.#count(counted, -1)
@@ -49,7 +53,7 @@ export class WatcherSet implements Iterable<AnyWatcher> {
     else this.#counts.set(version, count)
   }
 
-  [Symbol.iterator](): Iterator<AnyWatcher> {
+  [Symbol.iterator](): Iterator<W> {
     return this.#wanted.keys()
   }
 }

@@ -1,8 +1,7 @@
 import { expect } from 'chai'
 import { WatcherSet } from '../../src/subscriptions/watcher-set.js'
-import type { AnyWatcher } from '../../src/subscriptions/watcher.js'
 
-const watcherAt = (wanted: bigint, onetime = false): AnyWatcher => ({ wanted, onetime }) as AnyWatcher
+const watcherAt = (wanted: bigint, onetime = false): { wanted: bigint; onetime: boolean } => ({ wanted, onetime })
 
 describe('WatcherSet', () => {
   it('the lowest wanted version rises only when the last watcher that wants it has left or moved on', () => {
