@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { ChildProcessByStdio } from 'node:child_process'
 import type { Readable, Writable } from 'node:stream'
 import { BLUESTORE_SETTINGS, clientConf, daemonConf, MDS_SETTINGS } from './conf.js'
-import { startDaemons, startMds } from './daemons.js'
+import { spawnManager, startDaemons, startMds } from './daemons.js'
 import type { FileSystemInit } from './file-system.js'
 import { FileSystem } from './file-system.js'
 import { Home } from './home.js'
@@ -99,6 +99,8 @@ export interface Cluster {
   restart: (name: string, signal?: 'SIGTERM' | 'SIGKILL') => Promise<void>
   /** Adds a monitor, named by the next letter, to the running cluster. Resolves before it joins the quorum. */
   addMonitor: () => Promise<Monitor>
+  /** Starts the manager `mgr.ID`. Resolves before it is active or a standby. */
+  addManager: (id: string) => Promise<void>
   /** Starts another MDS, named by the next letter, and returns its name. Resolves before it is a standby. */
   addMds: () => Promise<string>
   /** Creates a file system with its pools, and resolves when its ranks are active. Each rank takes a standby MDS. */
@@ -227,6 +229,10 @@ class RealCluster implements Cluster {
       const log = (): string => `It has ${actual}. ceph.conf takes precedence over the database.`
       await until(`${name} has ${option} = ${value}`, hasValue, { log, timeout: 60_000 })
     }
+  }
+
+  async addManager(id: string): Promise<void> {
+    await spawnManager(this, this.#home, this, id)
   }
 
   async addMds(): Promise<string> {

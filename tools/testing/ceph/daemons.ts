@@ -39,10 +39,15 @@ export async function startDaemons(owner: Owner, home: Home, wanted: Wanted): Pr
 async function startManager(owner: Owner, home: Home, shell: Shell, modules: readonly string[]): Promise<void> {
   // Before the manager runs, since it would restart for each module.
   for (const name of modules) await shell.ask(`mgr module enable ${name} --force`)
-  const keyring = await makeKey(home, shell, 'mgr.x', "mon 'allow profile mgr' osd 'allow *' mds 'allow *'")
-  start(owner, home, 'mgr.x', home.manager('-i', 'x', '--keyring', keyring))
+  await spawnManager(owner, home, shell, 'x')
   const active = async (): Promise<boolean> => (await shell.ask('mgr stat'))['available'] === true
   await until('mgr.x is active', active, { log: () => home.logTail('mgr.x') })
+}
+
+/** Starts `mgr.ID`, which becomes active or a standby shortly afterwards. */
+export async function spawnManager(owner: Owner, home: Home, shell: Pick<Shell, 'ask'>, id: string): Promise<void> {
+  const keyring = await makeKey(home, shell, `mgr.${id}`, "mon 'allow profile mgr' osd 'allow *' mds 'allow *'")
+  start(owner, home, `mgr.${id}`, home.manager('-i', id, '--keyring', keyring))
 }
 
 /** Starts `mds.ID`, which becomes a standby shortly afterwards. */

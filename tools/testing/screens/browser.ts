@@ -57,10 +57,24 @@ export class Browser {
     return answer
   }
 
-  /** Opens a page and returns a function that evaluates a string expression in it. */
-  async open(url: string): Promise<(expression: string) => Promise<string>> {
+  /**
+   * Opens a page in a new tab, and returns a function that evaluates a string expression in it.
+   *
+   * @param screen Size of the viewport in CSS pixels.
+   */
+  async open(
+    url: string,
+    screen?: { width: number; height: number }
+  ): Promise<(expression: string) => Promise<string>> {
     const { targetId } = await this.#ask('Target.createTarget', { url })
     const { sessionId } = await this.#ask('Target.attachToTarget', { targetId, flatten: true })
+    if (screen !== undefined) {
+      await this.#ask(
+        'Emulation.setDeviceMetricsOverride',
+        { ...screen, deviceScaleFactor: 1, mobile: true },
+        sessionId
+      )
+    }
     return expression => this.#evaluate(expression, sessionId)
   }
 
