@@ -78,6 +78,7 @@ describe('the start-up of cephwire', () => {
       'content-type',
       'fast-string-truncated-width',
       'ip-address',
+      'preact',
       'smart-buffer',
       'socks',
       'zod'

@@ -5,6 +5,7 @@ export { STALE_AFTER_MS, isUsageCurrent, staleReason } from './model.js'
 export type {
   ClusterModel,
   DownView,
+  Fullness,
   HealthView,
   IoView,
   LogView,
@@ -12,8 +13,10 @@ export type {
   MonitorView,
   OsdsView,
   OsdTree,
+  PoolInfo,
   PoolView,
   ProgressView,
+  QuotaView,
   RecoveryView,
   SessionView,
   TreeNode,

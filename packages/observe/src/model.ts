@@ -14,17 +14,19 @@ export interface ClusterModel {
   /** Ceph version of the monitor, such as `16.2.15 pacific`. */
   readonly release: string
   readonly session: SessionView
-  /** Latest health report, or undefined until the first one arrives. */
+  /** Latest health report; undefined until the first one arrives, and while the model is stale. */
   readonly health: HealthView | undefined
   readonly monitors: readonly MonitorView[]
-  /** Summary of the mgrmap, or undefined until the first mgrmap arrives. */
+  /** Summary of the mgrmap, or undefined until the first mgrmap arrives, and while the model is stale. */
   readonly mgr: MgrView | undefined
-  /** Summary of the osdmap, or undefined until the first osdmap arrives. */
+  /** Summary of the osdmap, or undefined until the first osdmap arrives, and while the model is stale. */
   readonly osds: OsdsView | undefined
-  /** PG, pool and capacity statistics, or undefined until the first reply to `status` and `df`. */
+  /** PG, pool and capacity statistics, or undefined unless they are current. */
   readonly usage: UsageView | undefined
-  /** Error of the last `status` or `df` request if the monitors rejected it, such as `EACCES: access denied`. */
+  /** Reason why `usage` is missing although the monitors reply, such as `no active manager` or `EACCES: access denied`. */
   readonly usageError: string | undefined
+  /** Last values of the fields that are undefined because they are stale. `{ ...model, ...model.lastKnown }` puts them back. */
+  readonly lastKnown?: Partial<Pick<ClusterModel, 'health' | 'mgr' | 'osds' | 'usage'>> | undefined
   /** Tail of the cluster log, oldest entry first. */
   readonly log: readonly LogView[]
 }
@@ -44,6 +46,8 @@ export type SessionView =
       readonly since: number
       /** Message of the error that ended the session or failed the last connection attempt. */
       readonly cause: string | undefined
+      /** Diagnosis of a failed first connection, for a model that has no `monitors` yet. */
+      readonly reason?: 'no quorum' | 'no monitor reachable' | undefined
       readonly previousMonitor: string | undefined
     }
 
@@ -61,6 +65,7 @@ export interface HealthView {
 export interface MonitorView {
   readonly name: string
   readonly addr: string
+  /** Whether the monitor is known to be in a quorum. If no majority is, this is false for all monitors. */
   readonly inQuorum: boolean
   /** Monitor state, such as `leader`, `peon` or `electing`; undefined until the monitor has replied. */
   readonly state: string | undefined
@@ -95,6 +100,25 @@ export interface OsdsView {
   readonly flags: readonly string[]
   /** Down OSDs grouped by host, starting with the host that has the most. */
   readonly down: readonly DownView[]
+  /** Pools of the osdmap, which are known without a manager. */
+  readonly pools: readonly PoolInfo[]
+}
+
+/** State of an OSD that has reached one of the cluster's full ratios. A `full` OSD blocks writes to its pools. */
+export type Fullness = 'nearfull' | 'backfillfull' | 'full'
+
+/** A pool of the osdmap. */
+export interface PoolInfo {
+  readonly name: string
+  readonly id: number
+  /** `pg_num` of the pool. */
+  readonly pgs: number
+  /** Quota in bytes; 0 if unlimited. */
+  readonly quotaBytes: number
+  /** Quota in objects; 0 if unlimited. */
+  readonly quotaObjects: number
+  /** `full_quota` if the quota blocks writes, otherwise the state of the pool's fullest OSD; undefined if the pool has space. */
+  readonly fullness: Fullness | 'full_quota' | undefined
 }
 
 /** The down OSDs of one host. */
@@ -131,11 +155,13 @@ export type TreeNode =
       readonly up: boolean
       /** Reweight value, from 0 (out) to 1 (fully in). */
       readonly weight: number
+      /** Absent if the OSD has space. */
+      readonly fullness?: Fullness | undefined
     }
 
 /** PG and pool statistics from the manager, as in `ceph status` and `ceph df detail`. */
 export interface UsageView {
-  /** Time at which the reply arrived. */
+  /** Time at which the reply arrived. After the loss of the manager: the approximate time of its last report. */
   readonly at: number
   readonly pgs: number
   /** Number of PGs in each state, the most frequent state first. */
@@ -145,6 +171,8 @@ export interface UsageView {
   readonly data: number
   /** Raw bytes in use. */
   readonly used: number
+  /** Like `used`, but without the space that OSDs reserve for themselves: USED of `ceph df`, as opposed to RAW USED. */
+  readonly allocated: number
   readonly avail: number
   readonly total: number
   /** Client I/O per second. */
@@ -190,11 +218,26 @@ export interface PoolView {
   readonly used: number
   /** Used fraction of the pool's capacity, from 0 to 1. */
   readonly usedRatio: number
+  /** MAX AVAIL of `ceph df`, which ignores the quota. */
   readonly avail: number
-  /** Client I/O per second; undefined until two samples have been taken. */
+  /** Undefined if the pool has no quota. */
+  readonly quota: QuotaView | undefined
+  /** Client I/O per second; undefined until two samples have been taken, and again after an outage of the manager. */
   readonly io: IoView | undefined
   /** Cumulative client I/O since the pool was created. */
   readonly ioTotals: IoView
+}
+
+/** Quota of a pool, and its use. */
+export interface QuotaView {
+  /** Limit for `stored`; 0 if unlimited. */
+  readonly bytes: number
+  /** Limit for `objects`; 0 if unlimited. */
+  readonly objects: number
+  /** Used fraction of the limit that is nearer to being reached. It can exceed 1, because Ceph enforces quotas with a delay. */
+  readonly usedRatio: number
+  /** Bytes that can still be stored, given both the capacity and the quota. */
+  readonly avail: number
 }
 
 /** A progress event of the manager, such as a rebalance. */
@@ -220,20 +263,42 @@ export const STALE_AFTER_MS = 12_000
 /** Returns whether `at` is within `millis` of `now`. A time far in the future is not recent: the clock was set back. */
 export const isRecent = (at: number, now: number, millis = STALE_AFTER_MS): boolean => Math.abs(now - at) < millis
 
+/** Returns whether `count` monitors are a majority of `total`, as a quorum needs. */
+export const isMajority = (count: number, total: number): boolean => count > total / 2
+
 /**
- * Returns the reason why the model is stale, or undefined if the last health report is less than {@link STALE_AFTER_MS}
- * ms old. An open session is not enough: a monitor whose main thread hangs still acks keepalives.
+ * Returns the reason why the model is stale, such as `no quorum: mon.a is probing`, or undefined if it is current. The model is
+ * stale once the last health report is {@link STALE_AFTER_MS} ms old, or this host has just lost the majority of the monitors.
+ * An open session is not enough: a monitor whose main thread hangs still acks keepalives.
  */
-export function staleReason({ health, session, now }: ClusterModel): string | undefined {
-  if (health !== undefined && isRecent(health.at, now)) return undefined
-  if (session.state !== 'have_session') return 'no monitor session'
+export function staleReason(model: ClusterModel): string | undefined {
+  const { session, now, lastKnown } = model
+  const health = model.health ?? lastKnown?.health
+  if (health !== undefined && lastKnown?.health === undefined && isRecent(health.at, now)) return undefined
+  const seen = monitorTrouble(model)
+  if (seen !== undefined) return seen
+  if (session.state !== 'have_session') return session.reason ?? 'no monitor session'
   if (health === undefined) return 'no health report received yet'
   return `mon.${session.monitor} has sent no health report for ${STALE_AFTER_MS / 1000} s or more`
 }
 
-/** Returns whether `model.usage` is current: it is less than {@link STALE_AFTER_MS} ms old, and a manager is available to update it. */
-export function isUsageCurrent({ usage, mgr, now }: ClusterModel): boolean {
-  return usage !== undefined && isRecent(usage.at, now) && mgr?.available !== false && mgr?.active !== ''
+/** Describes the ping results that explain a stale model. Unreachable monitors prove no lost quorum: this host may be cut off. */
+function monitorTrouble({ monitors }: ClusterModel): string | undefined {
+  const reachable = monitors.filter(({ unreachable }) => unreachable === undefined)
+  if (reachable.length === 0) return monitors.length === 0 ? undefined : 'no monitor reachable'
+  if (monitors.some(({ inQuorum }) => inQuorum)) return undefined
+  const lost = `${monitors.length - reachable.length} of ${monitors.length} monitors unreachable from this host`
+  const outside = reachable.find(({ state }) => state !== undefined && !isQuorumState(state))
+  if (outside === undefined) return isMajority(reachable.length, monitors.length) ? undefined : lost
+  return `no quorum: mon.${outside.name} is ${outside.state!}${reachable.length < monitors.length ? `, ${lost}` : ''}`
+}
+
+export const isQuorumState = (state: string): boolean => state === 'leader' || state === 'peon'
+
+/** Returns whether the model has current usage: it is less than {@link STALE_AFTER_MS} ms old, and from the active manager. */
+export function isUsageCurrent({ usage, mgr, now, lastKnown }: ClusterModel): boolean {
+  if (usage === undefined || lastKnown?.usage !== undefined) return false
+  return isRecent(usage.at, now) && mgr?.available !== false && mgr?.active !== ''
 }
 
 /** The model as `/state` and `/events` serve it. */

@@ -1,7 +1,7 @@
 import { decode } from '@cephwire/codec'
-import { crushMapCodec, OSD_IN, OsdMapFlag, OsdState, osdMapFlagNames, osdStateNames } from '@cephwire/maps'
+import { crushMapCodec, OSD_IN, OsdMapFlag, OsdState, osdMapFlagNames, osdStateNames, PoolFlag } from '@cephwire/maps'
 import type { CrushMap, OsdMap } from '@cephwire/maps'
-import type { DownView, OsdsView, OsdTree, TreeNode } from './model.js'
+import type { DownView, OsdsView, OsdTree, PoolInfo, TreeNode } from './model.js'
 
 /** Mask of the osdmap flags that record cluster features rather than operator settings. */
 const FEATURE_FLAGS =
@@ -13,7 +13,7 @@ const FEATURE_FLAGS =
   OsdMapFlag.REQUIRE_KRAKEN |
   OsdMapFlag.REQUIRE_LUMINOUS
 
-type OsdCounts = Omit<OsdsView, 'epoch' | 'flags'>
+type OsdCounts = Omit<OsdsView, 'epoch' | 'flags' | 'pools'>
 
 /** The fields of an osdmap that the counts and the tree depend on. Epochs share the fields that they do not change. */
 const OSD_FIELDS = ['crush', 'osdState', 'osdWeight'] as const
@@ -33,7 +33,7 @@ export class OsdReader {
     return this.#tree
   }
 
-  /** Returns the OSD counts, flags and down OSDs of an osdmap, and updates `tree`. */
+  /** Returns the OSD counts, flags, down OSDs and pools of an osdmap, and updates `tree`. */
   read(map: OsdMap): OsdsView {
     if (this.#osdmap?.crush !== map.crush) {
       this.#crush = crushOf(map.crush)
@@ -44,7 +44,8 @@ export class OsdReader {
       this.#tree = undefined
       this.#counts = this.#count(map)
     }
-    return { epoch: map.epoch, flags: osdMapFlagNames(map.flags & ~FEATURE_FLAGS), ...this.#counts }
+    const flags = osdMapFlagNames(map.flags & ~FEATURE_FLAGS)
+    return { epoch: map.epoch, flags, ...this.#counts, pools: poolsOf(map) }
   }
 
   #count(map: OsdMap): OsdCounts {
@@ -86,6 +87,32 @@ export class OsdReader {
     }))
     return views.sort((a, b) => b.osds.length - a.osds.length || a.osds[0]! - b.osds[0]!)
   }
+}
+
+/** The flags of a pool that lacks space, worst first. A pool at its quota has both FULL_QUOTA and FULL. */
+const POOL_FULLNESS = [
+  [PoolFlag.FULL_QUOTA, 'full_quota'],
+  [PoolFlag.FULL, 'full'],
+  [PoolFlag.BACKFILLFULL, 'backfillfull'],
+  [PoolFlag.NEARFULL, 'nearfull']
+] as const
+
+/** The states of an OSD that lacks space, worst first. */
+const OSD_FULLNESS = [
+  [OsdState.FULL, 'full'],
+  [OsdState.BACKFILLFULL, 'backfillfull'],
+  [OsdState.NEARFULL, 'nearfull']
+] as const
+
+function poolsOf({ pools, poolNames }: OsdMap): PoolInfo[] {
+  return Array.from(pools, ([id, { pgNum, quotaMaxBytes, quotaMaxObjects, flags }]) => ({
+    name: poolNames.get(id) ?? '',
+    id: Number(id),
+    pgs: pgNum,
+    quotaBytes: Number(quotaMaxBytes),
+    quotaObjects: Number(quotaMaxObjects),
+    fullness: POOL_FULLNESS.find(([flag]) => (flags & flag) !== 0n)?.[1]
+  }))
 }
 
 /** Returns the notable states of an OSD, such as `down/in` or `nearfull`. A healthy up/in OSD has none. */
@@ -151,5 +178,7 @@ function treeOf(map: OsdMap, { buckets, nameMap, typeMap }: CrushMap): OsdTree {
 function leafOf(map: OsdMap, id: number, name = `osd.${id}`): TreeNode | undefined {
   const state = map.osdState.at(id) ?? 0
   if ((state & OsdState.EXISTS) === 0) return undefined
-  return { name, type: 'osd', id, up: (state & OsdState.UP) !== 0, weight: (map.osdWeight.at(id) ?? 0) / OSD_IN }
+  const weight = (map.osdWeight.at(id) ?? 0) / OSD_IN
+  const fullness = OSD_FULLNESS.find(([flag]) => (state & flag) !== 0)?.[1]
+  return { name, type: 'osd', id, up: (state & OsdState.UP) !== 0, weight, ...(fullness && { fullness }) }
 }

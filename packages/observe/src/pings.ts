@@ -1,10 +1,10 @@
-import { systemClock, timers } from '@cephwire/internal'
+import { onAbort, systemClock, timers } from '@cephwire/internal'
 import { text, fields } from './json.js'
 import type { MonClient } from '@cephwire/mon-client'
 import type { ClusterState } from './cluster-state.js'
 
 /** Interval between ping rounds. A new session or a quorum change starts a round immediately. */
-const PING_INTERVAL_MS = 10_000
+const PING_INTERVAL_MS = 3000
 /** Timeout for one monitor ping. */
 const TIMEOUT_MS = 4000
 /** Maximum number of monitors pinged concurrently. */
@@ -46,8 +46,10 @@ export class MonitorPinger {
   async #request(name: string, signal: AbortSignal): Promise<void> {
     try {
       // The session's monitor reports its state with each health report, so a keepalive is enough.
-      if (this.#client.session?.monitor === name && this.#cluster.isFresh) {
-        this.#cluster.replied(name, await this.#client.keepalive({ signal }))
+      const usesSession = this.#client.session?.monitor === name && this.#cluster.isFresh
+      const roundTrip = usesSession ? await this.#keepalive(signal) : undefined
+      if (roundTrip !== undefined) {
+        this.#cluster.replied(name, roundTrip)
       } else {
         const start = systemClock.now()
         const reply = await this.#client.ping(name, { signal, timeout: TIMEOUT_MS })
@@ -59,6 +61,22 @@ export class MonitorPinger {
       this.#cluster.unreachable(name, (error as Error).message)
     }
     this.#changed()
+  }
+
+  /** Returns the session's round-trip time, or undefined if the session ends or hangs. Only a ping shows whether its monitor is up. */
+  async #keepalive(signal: AbortSignal): Promise<number | undefined> {
+    const expired = new AbortController()
+    const timer = timers.setTimeout(() => expired.abort(), TIMEOUT_MS)
+    const unsubscribe = onAbort(signal, () => expired.abort())
+    try {
+      return await this.#client.keepalive({ signal: expired.signal })
+    } catch {
+      signal.throwIfAborted()
+      return undefined
+    } finally {
+      unsubscribe()
+      timers.clearTimeout(timer)
+    }
   }
 }
 

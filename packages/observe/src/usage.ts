@@ -1,34 +1,44 @@
 import { MonCommandError } from '@cephwire/mon-client'
 import { fields, list, text, number } from './json.js'
-import { logKey } from './cluster-state.js'
+import { logKey, MAX_LOG_ENTRIES } from './cluster-state.js'
+import { ManagerReports } from './manager-reports.js'
 import { isRecent } from './model.js'
 import type { Command, CommandPrefix } from '@cephwire/commands'
-import type { MonClient } from '@cephwire/mon-client'
+import type { MonClient, WaitOptions } from '@cephwire/mon-client'
 import type { OsdMap } from '@cephwire/maps'
 import type { ClusterState } from './cluster-state.js'
-import type { IoView, PoolView, ProgressView, UsageView } from './model.js'
+import type { IoView, PoolView, ProgressView, QuotaView, UsageView } from './model.js'
 
 /** Timeout for one monitor command. */
 const TIMEOUT_MS = 10_000
 /** Minimum interval between two usage polls. */
 const MIN_POLL_INTERVAL_MS = 2000
-/** Number of past cluster log entries fetched at start. */
-const LOG_TAIL_ENTRIES = 100
+/**
+ * Numbers of entries that successive `log last` requests cover, up to all that monitors retain (mon_log_max). Monitors count the
+ * entries before they filter by level, and the manager logs a debug entry every two seconds.
+ */
+const LOG_TAIL_WIDTHS = [2 * MAX_LOG_ENTRIES, 10_000]
+
+export interface PollClient extends Pick<MonClient, 'command'> {
+  /** Returns the version of the monitors' statistics, which each report of a manager increments. */
+  getStatsVersion(options: WaitOptions): Promise<bigint>
+}
 
 /**
  * Polls the monitors for data that has no subscription: PG, pool and I/O statistics, the version and past log entries.
  * A usage poll is triggered by each health report, with at most one in flight.
  */
 export class Poller {
-  readonly #client: Pick<MonClient, 'command'>
+  readonly #client: PollClient
   readonly #cluster: ClusterState
   readonly #now: () => number
   readonly #rates = new PoolRates()
+  readonly #reports = new ManagerReports()
   #isInFlight = false
   #last = -Infinity
   osdmap: OsdMap | undefined
 
-  constructor(client: Pick<MonClient, 'command'>, cluster: ClusterState, now: () => number) {
+  constructor(client: PollClient, cluster: ClusterState, now: () => number) {
     this.#client = client
     this.#cluster = cluster
     this.#now = now
@@ -39,22 +49,15 @@ export class Poller {
     if (this.#isInFlight || isRecent(this.#last, this.#now(), MIN_POLL_INTERVAL_MS)) return false
     this.#isInFlight = true
     try {
-      const [status, df] = await Promise.all([
+      const manager = this.#cluster.managerChanges
+      const [version, status, df] = await Promise.all([
+        this.#client.getStatsVersion({ signal, timeout: TIMEOUT_MS }),
         this.#request({ prefix: 'status', format: 'json' }, signal),
         this.#request({ prefix: 'df', detail: 'detail', format: 'json' }, signal)
       ])
-      const at = this.#now()
-      this.#last = at
-      const usage = readUsage({
-        at,
-        status,
-        df,
-        pgsOf: pool => this.osdmap?.pools.get(BigInt(pool))?.pgNum,
-        ioOf: (pool, counters) => this.#rates.add(pool, counters)
-      })
-      this.#rates.keep(new Set(usage.pools.map(({ id }) => id)))
-      this.#cluster.usage = usage
+      this.#last = this.#now()
       this.#cluster.usageError = undefined
+      this.#store(manager, version, status, df)
       return true
     } catch (error) {
       if (!(error instanceof MonCommandError)) return false
@@ -63,6 +66,29 @@ export class Poller {
     } finally {
       this.#isInFlight = false
     }
+  }
+
+  /** Stores the replies of a poll that began while `ClusterState.managerChanges` was `manager`. */
+  #store(manager: number, version: bigint, status: unknown, df: unknown): void {
+    const cluster = this.#cluster
+    const { mgr } = cluster
+    const at = this.#last
+    const pgsOf = (pool: number): number | undefined => this.osdmap?.pools.get(BigInt(pool))?.pgNum
+    const unknownPgs = new Map(statesOf(fields(fields(status)['pgmap'])['pgs_by_state'])).get('unknown') ?? 0
+    const hasManager = manager === cluster.managerChanges && mgr?.available !== false
+    const origin = hasManager ? this.#reports.classify({ at, manager, version, unknownPgs }) : 'earlier-manager'
+    if (origin === 'earlier-manager') {
+      const usage = cluster.usage ?? readUsage({ at: mgr?.since || at, status, df, pgsOf, ioOf: () => undefined })
+      // The monitors went on serving the last report until they noticed the loss of its manager.
+      cluster.usage = { ...usage, at: Math.min(usage.at, this.#reports.reportedAt) }
+      return
+    }
+    if (origin === 'after-gap') this.#rates.keep(new Set())
+    const ioOf: UsageInit['ioOf'] = (pool, counters) =>
+      origin === 'after-gap' ? undefined : this.#rates.add(pool, counters)
+    cluster.usage = readUsage({ at, status, df, pgsOf, ioOf })
+    cluster.usageManager = manager
+    this.#rates.keep(new Set(cluster.usage.pools.map(({ id }) => id)))
   }
 
   /** Fetches the Ceph version of the session's monitor. */
@@ -76,15 +102,13 @@ export class Poller {
 
   /** Fetches the tail of the cluster log with `log last`. */
   async logTail(signal: AbortSignal): Promise<void> {
-    const cmd = {
-      prefix: 'log last',
-      num: LOG_TAIL_ENTRIES,
-      level: 'info',
-      channel: 'cluster',
-      format: 'json'
-    } as const
-    const lines: unknown = await this.#request(cmd, signal).catch(() => undefined)
-    for (const line of list(lines)) {
+    let lines: readonly unknown[] = []
+    for (const num of LOG_TAIL_WIDTHS) {
+      const cmd = { prefix: 'log last', num, level: 'info', channel: 'cluster', format: 'json' } as const
+      lines = list(await this.#request(cmd, signal).catch(() => lines))
+      if (lines.length >= MAX_LOG_ENTRIES) break
+    }
+    for (const line of lines.slice(-MAX_LOG_ENTRIES)) {
       const { name, stamp, seq, priority, message } = fields(line)
       const millis = Date.parse(text(stamp).replace(/\+(\d\d)(\d\d)$/, '+$1:$2'))
       if (typeof name !== 'string' || typeof message !== 'string' || Number.isNaN(millis)) continue
@@ -127,6 +151,7 @@ export function readUsage({ at, status, df, pgsOf, ioOf }: UsageInit): UsageView
     objects: n('num_objects'),
     data: n('data_bytes'),
     used: n('bytes_used'),
+    allocated: number(fields(fields(df)['stats'])['total_used_bytes']),
     avail: n('bytes_avail'),
     total: n('bytes_total'),
     client: {
@@ -172,9 +197,20 @@ function poolOf(value: unknown, at: number, pgsOf: UsageInit['pgsOf'], ioOf: Usa
     used: n('bytes_used'),
     usedRatio: n('percent_used'),
     avail: n('max_avail'),
+    quota: quotaOf(n),
     io: ioOf(id, { ...ioTotals, at }),
     ioTotals
   }
+}
+
+/** Returns the quota of a pool, given a function that reads the pool's statistics by name. */
+function quotaOf(n: (field: string) => number): QuotaView | undefined {
+  const bytes = n('quota_bytes')
+  const objects = n('quota_objects')
+  if (bytes === 0 && objects === 0) return undefined
+  const usedRatio = Math.max(bytes === 0 ? 0 : n('stored') / bytes, objects === 0 ? 0 : n('objects') / objects)
+  const avail = usedRatio >= 1 ? 0 : Math.min(n('max_avail'), bytes === 0 ? Infinity : bytes - n('stored'))
+  return { bytes, objects, usedRatio, avail }
 }
 
 function progressOf(value: unknown): ProgressView {

@@ -3,6 +3,8 @@ import { createMonMap } from '@cephwire/maps'
 import { expect } from 'chai'
 import { ClusterState } from '../src/cluster-state.js'
 import { formatMetrics } from '../src/metrics.js'
+import { staleReason } from '../src/model.js'
+import { model } from './support/models.js'
 import type { MonMap } from '@cephwire/maps'
 import type { Health } from '@cephwire/mon-client'
 
@@ -84,13 +86,65 @@ describe('ClusterState', () => {
     cluster.replied('b', 1.5, 'electing')
     expect(quorum(), 'a monitor that only the observer cannot reach stays in the quorum').to.equal('ac')
     now += 13_000
-    expect(quorum()).to.equal('a')
+    expect(quorum(), 'one of three monitors is no quorum').to.equal('')
     now++
     cluster.digest(HEALTHY, { name: 'a', state: 'leader', quorum: [0, 1] })
     expect(quorum()).to.equal('ab')
     now++
     cluster.replied('c', 0.5, 'peon')
     expect(quorum()).to.equal('abc')
+  })
+
+  const report = (): boolean => cluster.digest(HEALTHY, { name: 'a', state: 'leader', quorum: [0, 1, 2] })
+  function loseTwoMonitors(): void {
+    cluster.status(session('a'))
+    report()
+    for (const name of 'abc') cluster.replied(name, 1, name === 'a' ? 'leader' : 'peon')
+    now += 1000
+    cluster.unreachable('b', 'refused')
+    expect(staleReason(cluster.model)).to.equal(undefined)
+    cluster.unreachable('c', 'refused')
+  }
+
+  it('the model is stale as soon as a majority of the monitors is unreachable, and says what it has seen', () => {
+    loseTwoMonitors()
+    now += 5000
+    report()
+    expect([cluster.model.health, quorum()]).to.deep.equal([undefined, ''])
+    expect(staleReason(cluster.model)).to.equal('2 of 3 monitors unreachable from this host')
+    expect(formatMetrics(cluster.model)).to.match(/\ncephwire_up 0\n$/)
+    now += 1000
+    cluster.replied('a', 1, 'probing')
+    expect(staleReason(cluster.model)).to.equal(
+      'no quorum: mon.a is probing, 2 of 3 monitors unreachable from this host'
+    )
+    cluster.unreachable('a', 'refused')
+    expect(staleReason(cluster.model)).to.equal('no monitor reachable')
+  })
+
+  it('the model is current again when health reports outlast the loss of two monitors by 15 s', () => {
+    loseTwoMonitors()
+    now += 15_000
+    report()
+    cluster.unreachable('b', 'refused')
+    expect([cluster.model.health?.status, quorum()]).to.deep.equal(['HEALTH_OK', 'abc'])
+  })
+
+  it('the model is current on a host that has never reached more than one of three monitors', () => {
+    report()
+    cluster.replied('a', 1)
+    for (const name of 'bc') cluster.unreachable(name, 'timed out')
+    expect([cluster.model.health?.status, quorum()]).to.deep.equal(['HEALTH_OK', 'abc'])
+  })
+
+  it('health and the maps move to lastKnown when the last report is 12 s old', () => {
+    const { osds } = model
+    cluster.osds = osds
+    report()
+    expect(cluster.model).to.include({ osds }).and.not.have.property('lastKnown')
+    now += 12_000
+    expect(cluster.model).to.include({ health: undefined, osds: undefined })
+    expect(cluster.model.lastKnown).to.include({ osds }).and.nested.include({ 'health.status': 'HEALTH_OK' })
   })
 
   it('an unreachable monitor keeps the time of its first failed ping and the latest error', () => {

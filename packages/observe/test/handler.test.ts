@@ -8,7 +8,7 @@ import { createHandler } from '@cephwire/observe'
 import { FakeObservation } from './support/fake-observation.js'
 import { model } from './support/models.js'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import type { HandlerOptions } from '@cephwire/observe'
 
 describe('createHandler()', () => {
@@ -84,12 +84,13 @@ describe('createHandler()', () => {
     })
   })
 
-  it('/metrics omits stale usage but keeps current health', async () => {
+  it('/metrics omits stale usage but keeps current health and the pools of the osdmap', async () => {
     await serve()
     fake.model = { ...model, usage: { ...model.usage!, at: model.now - 12_000 } }
     expect((await get('/metrics')).body)
       .to.include('ceph_health_status')
-      .and.not.include('ceph_pool_')
+      .and.include('ceph_pool_quota_bytes')
+      .and.not.include('ceph_pool_stored{')
     expect(JSON.parse((await get('/state')).body)).to.include({ isUsageCurrent: false })
   })
 
@@ -142,13 +143,33 @@ describe('createHandler()', () => {
       'evil.example',
       'localhost.evil.example'
     ]
-    const answers = await Promise.all(statuses.map(async host => (await get('/healthz', host)).status))
+    const answers = await Promise.all(statuses.map(async host => (await get('/readyz', host)).status))
     expect(answers).to.deep.equal([200, 200, 200, 200, 421, 421])
+  })
+
+  it('the 421 reply names the flag of `cephwire serve`, and /healthz accepts any host name', async () => {
+    await serve()
+    expect((await get('/metrics', 'other.example')).body).to.include('cephwire serve --hosts NAME')
+    expect(await get('/healthz', 'other.example')).to.deep.equal({ status: 200, body: 'ok\n' })
+  })
+
+  it('the handler answers 16 pipelined requests, and closes a connection with more before it formats them', async () => {
+    await serve()
+    let reads = 0
+    Object.defineProperty(fake, 'model', { get: () => (reads++, model) })
+    const pipeline = (count: number): Socket =>
+      connect((server.address() as AddressInfo).port, '127.0.0.1').end(
+        'GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(count)
+      )
+    expect((await text(pipeline(16))).match(/^cephwire_up 1$/gm)).to.have.length(16)
+    reads = 0
+    await new Promise(resolve => pipeline(1000).on('error', resolve).on('close', resolve).resume())
+    expect(reads).to.equal(16)
   })
 
   it('the handler accepts a request without a Host header, and a hosts entry with a port', async () => {
     await serve({ hosts: ['ceph.example.com:9398'] })
-    expect((await get('/healthz', 'ceph.example.com:9398')).status).to.equal(200)
+    expect((await get('/readyz', 'ceph.example.com:9398')).status).to.equal(200)
     const { port } = server.address() as AddressInfo
     const socket = connect(port, '127.0.0.1').end('GET /readyz HTTP/1.0\r\n\r\n')
     expect(await text(socket)).to.match(/^HTTP\/1.1 200 OK\r\n/)

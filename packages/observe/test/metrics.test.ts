@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { formatMetrics } from '@cephwire/observe'
 import { OsdReader } from '../src/osds.js'
 import { osdMapOf } from './support/osd-maps.js'
-import { model } from './support/models.js'
+import { model, pool } from './support/models.js'
 
 /** Returns the sample lines of one metric. */
 const linesOf = (text: string, name: string): string[] =>
@@ -32,6 +32,11 @@ describe('formatMetrics()', () => {
     expect(linesOf(text, 'ceph_pool_wr')).to.deep.equal(['ceph_pool_wr{pool_id="4"} 9'])
     expect(linesOf(text, 'ceph_pg_active')).to.deep.equal(['ceph_pg_active 65'])
     expect(linesOf(text, 'ceph_pg_clean')).to.deep.equal(['ceph_pg_clean 57'])
+    expect(linesOf(text, 'ceph_pg_unknown')).to.deep.equal(['ceph_pg_unknown 0'])
+    expect(linesOf(text, 'ceph_cluster_total_used_bytes')).to.deep.equal(['ceph_cluster_total_used_bytes 40000000'])
+    expect(linesOf(text, 'ceph_cluster_total_used_raw_bytes')).to.deep.equal([
+      'ceph_cluster_total_used_raw_bytes 40370176'
+    ])
     expect(linesOf(text, 'ceph_pg_inconsistent')).to.deep.equal(['ceph_pg_inconsistent 0'])
   })
 
@@ -52,9 +57,17 @@ describe('formatMetrics()', () => {
     })
   }
 
+  it('the label public_addr is the IP address, in brackets for IPv6', () => {
+    const monitors = ['v1:10.0.0.1:6789/0', 'v2:[fd00::1]:3300/0'].map(addr => ({ ...model.monitors[0]!, addr }))
+    expect(formatMetrics({ ...model, monitors }).match(/(?<=public_addr=")[^"]*/g)).to.deep.equal([
+      '10.0.0.1',
+      '[fd00::1]'
+    ])
+  })
+
   it('formatMetrics() escapes quotes, backslashes and newlines in label values', () => {
     const name = 'a"b\\c\nceph_health_status 0'
-    const text = formatMetrics({ ...model, usage: { ...model.usage!, pools: [{ ...model.usage!.pools[0]!, name }] } })
+    const text = formatMetrics({ ...model, osds: { ...model.osds!, pools: [{ ...pool, name }] } })
     expect(linesOf(text, 'ceph_pool_metadata')).to.deep.equal([
       'ceph_pool_metadata{pool_id="4",name="a\\"b\\\\c\\nceph_health_status 0"} 1'
     ])

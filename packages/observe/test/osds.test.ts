@@ -1,3 +1,4 @@
+import { OsdState } from '@cephwire/maps'
 import { expect } from 'chai'
 import { OsdReader } from '../src/osds.js'
 import { osdMapOf } from './support/osd-maps.js'
@@ -44,6 +45,16 @@ describe('OsdReader', () => {
     expect(reader.tree).to.equal(tree)
     expect(reader.read({ ...map, osdWeight: [0, 0, 0] }).in).to.equal(0)
     expect(reader.tree).to.not.equal(tree)
+  })
+
+  it('OsdReader.tree has the worst fullness of each OSD', () => {
+    const reader = new OsdReader()
+    const osdState = [0, OsdState.NEARFULL, OsdState.NEARFULL | OsdState.FULL].map(state => state | OsdState.EXISTS)
+    reader.read({ ...osdMapOf({ count: 3, perHost: 3, down: [], out: [] }), osdState })
+    expect(JSON.stringify(reader.tree).match(/"fullness":"\w+"/g)).to.deep.equal([
+      '"fullness":"nearfull"',
+      '"fullness":"full"'
+    ])
   })
 
   it('OsdReader still counts OSDs when the CRUSH map is malformed, but has no tree', () => {

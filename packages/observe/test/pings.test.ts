@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { createMonMap } from '@cephwire/maps'
 import { expect } from 'chai'
 import { installFakeTimers } from '@cephwire/testing/time'
@@ -7,18 +8,19 @@ import type { PingReply } from '@cephwire/mon-client'
 import type { PingClient } from '../src/pings.js'
 
 describe('MonitorPinger', () => {
-  it('monitors are pinged every 10 s and on demand, with a keepalive for the session monitor while its health is fresh', async () => {
+  it('monitors are pinged every 3 s and on demand, with a keepalive for the session monitor while its health is fresh', async () => {
     const clock = installFakeTimers({ now: 100_000 })
     try {
       const mons = ['a', 'b', 'c'].map(name => ({ name, publicAddrs: [], priority: 0, weight: 0, crushLoc: new Map() }))
       const monmap = createMonMap({ fsid: '4180c1ff-6a1d-46f0-9360-a2e085628383', mons })
       const sent: string[] = []
+      let isHung = false
       const client: PingClient = {
         monmap,
         session: { monitor: 'a' } as PingClient['session'],
-        keepalive() {
+        keepalive({ signal } = {}) {
           sent.push('keepalive')
-          return Promise.resolve(0.5)
+          return isHung ? once(signal!, 'abort').then(() => Promise.reject(new Error('aborted'))) : Promise.resolve(0.5)
         },
         ping(name) {
           sent.push(name)
@@ -35,17 +37,22 @@ describe('MonitorPinger', () => {
       await clock.tickAsync(1)
       expect(sent.splice(0)).to.deep.equal(['a', 'b', 'c'])
       cluster.digest({ status: 'HEALTH_OK', checks: {}, mutes: [] }, { quorum: [0, 1] })
-      await clock.tickAsync(9000)
+      await clock.tickAsync(2000)
       expect(sent).to.deep.equal([])
       pinger.trigger()
       await clock.tickAsync(1)
       expect(sent.splice(0)).to.deep.equal(['keepalive', 'b', 'c'])
-      await clock.tickAsync(10_000)
+      clock.setSystemTime(Date.now() + 12_000)
+      await clock.tickAsync(3000)
       expect(sent.splice(0)).to.deep.equal(['a', 'b', 'c'])
+      cluster.digest({ status: 'HEALTH_OK', checks: {}, mutes: [] }, { quorum: [0, 1] })
+      isHung = true
+      await clock.tickAsync(7000)
+      expect(sent.splice(0), 'a ping follows a keepalive without an ack').to.deep.equal(['keepalive', 'b', 'c', 'a'])
       stop.abort()
       await done
       expect(clock.countTimers()).to.equal(0)
-      expect(changes).to.equal(9)
+      expect(changes).to.equal(12)
       expect(cluster.model.monitors.map(({ unreachable }) => unreachable?.reason)).to.deep.equal([
         undefined,
         undefined,

@@ -3,6 +3,8 @@ import { MonCommandError } from '@cephwire/mon-client'
 import { createMonMap } from '@cephwire/maps'
 import { ClusterState } from '../src/cluster-state.js'
 import { PoolRates, readUsage, Poller } from '../src/usage.js'
+import type { MgrMap } from '@cephwire/maps'
+import type { UsageView } from '@cephwire/observe'
 import type { CommandReply, MonClient, MonCommand } from '@cephwire/mon-client'
 
 const nothing = { pgsOf: () => undefined, ioOf: () => undefined }
@@ -28,6 +30,7 @@ const status = {
   progress_events: { 'a-b': { message: 'Rebalancing after osd.2 marked out (30s)\n      ', progress: 0.42 } }
 }
 const df = {
+  stats: { total_used_bytes: 40000000, total_used_raw_bytes: 40370176 },
   pools: [
     {
       name: 'rbd',
@@ -50,6 +53,7 @@ describe('readUsage()', () => {
       objects: 400,
       data: 26214400,
       used: 40370176,
+      allocated: 40000000,
       avail: 764936192,
       total: 805306368,
       client: { readBytes: 0, writeBytes: 3355443, reads: 0, writes: 51 },
@@ -72,6 +76,7 @@ describe('readUsage()', () => {
           used: 26,
           usedRatio: 0.25,
           avail: 99,
+          quota: undefined,
           ioTotals: { readBytes: 0, writeBytes: 0, reads: 7, writes: 0 },
           io
         }
@@ -79,6 +84,20 @@ describe('readUsage()', () => {
       progress: [{ message: 'Rebalancing after osd.2 marked out (30s)', ratio: 0.42 }]
     })
   })
+
+  for (const [quota, expected] of [
+    [{ quota_bytes: 52 }, { bytes: 52, objects: 0, usedRatio: 0.25, avail: 39 }],
+    [
+      { quota_bytes: 1300, quota_objects: 400 },
+      { bytes: 1300, objects: 400, usedRatio: 0.5, avail: 99 }
+    ],
+    [{ quota_objects: 100 }, { bytes: 0, objects: 100, usedRatio: 2, avail: 0 }]
+  ] as const) {
+    it(`readUsage() reports the use of the quota ${JSON.stringify(quota)}, and the bytes that it still allows`, () => {
+      const pools = df.pools.map(pool => ({ ...pool, stats: { ...pool.stats, ...quota } }))
+      expect(readUsage({ at: 5, status, df: { pools }, ...nothing }).pools[0]!.quota).to.deep.equal(expected)
+    })
+  }
 
   for (const odd of [
     undefined,
@@ -137,9 +156,10 @@ const signal = new AbortController().signal
 describe('Poller', () => {
   let now: number
   let sent: string[]
-  let reply: (prefix: string) => unknown
+  let reply: (prefix: string, cmd: MonCommand) => unknown
   let cluster: ClusterState
   let poller: Poller
+  let version: bigint
 
   beforeEach(() => {
     now = 100_000
@@ -150,12 +170,14 @@ describe('Poller', () => {
       async command(cmd: MonCommand): Promise<Pick<CommandReply, 'json' | 'text'>> {
         const prefix = typeof cmd === 'string' ? cmd : cmd.prefix
         sent.push(prefix)
-        const given = await Promise.resolve(reply(prefix))
+        const given = await Promise.resolve(reply(prefix, cmd))
         if (given instanceof Error) throw given
         return { json: <T>() => given as T, text: () => given as string }
       }
     }
-    poller = new Poller(client as Pick<MonClient, 'command'>, cluster, () => now)
+    version = 1n
+    const getStatsVersion = (): Promise<bigint> => Promise.resolve(version)
+    poller = new Poller({ ...(client as Pick<MonClient, 'command'>), getStatsVersion }, cluster, () => now)
   })
 
   it('the usage poll sends status and df at most every two seconds, with one poll in flight', async () => {
@@ -171,6 +193,69 @@ describe('Poller', () => {
     // The clock is set back.
     now -= 86_400_000
     expect(await poller.usage(signal)).to.equal(true)
+  })
+
+  function setManager(activeGid: bigint): void {
+    const map = {
+      activeName: 'x',
+      activeGid,
+      available: activeGid !== 0n,
+      standbys: new Map(),
+      activeChange: { sec: 0, nsec: 0 }
+    }
+    cluster.mgrmap(map as unknown as MgrMap)
+  }
+  /** Polls 5 s later, and returns the current usage. `writes` is the counter of the only pool. */
+  async function poll(statsVersion: bigint, writes: number, unknownPgs = 0): Promise<UsageView | undefined> {
+    now += 5000
+    version = statsVersion
+    const pgmap = { pgs_by_state: [{ state_name: 'unknown', count: unknownPgs }] }
+    reply = () => ({ pgmap, pools: [{ id: 1, stats: { wr: writes } }] })
+    cluster.digest({ status: 'HEALTH_OK', checks: {}, mutes: [] }, {})
+    await poller.usage(signal)
+    return cluster.model.usage
+  }
+  const rate = async (...args: Parameters<typeof poll>): Promise<number | undefined> =>
+    (await poll(...args))!.pools[0]!.io?.writes
+
+  it('usage stays stale until a new manager has reported, and no pool rate spans the outage', async () => {
+    setManager(10n)
+    expect([await rate(1n, 0), await rate(2n, 5)]).to.deep.equal([undefined, 1])
+    const reportedAt = now
+    await poll(2n, 5)
+    setManager(0n)
+    expect(await poll(2n, 5)).to.equal(undefined)
+    expect(cluster.model).to.nested.include({ usageError: 'no active manager', 'lastKnown.usage.at': reportedAt })
+    setManager(11n)
+    expect([cluster.model.usage, await poll(2n, 5), await poll(2n, 5)]).to.deep.equal([undefined, undefined, undefined])
+    expect(cluster.model.usageError).to.equal('mgr.x has not reported yet')
+    expect([await rate(3n, 900), await rate(4n, 900), await rate(5n, 900)]).to.deep.equal([undefined, undefined, 0])
+  })
+
+  it('no pool rate spans a pause in the reports of one manager, or a change in the number of unknown PGs', async () => {
+    setManager(10n)
+    for (let i = 0; i < 4; i++) await poll(1n, 0)
+    expect([await rate(2n, 0), await rate(3n, 900), await rate(4n, 900)]).to.deep.equal([undefined, undefined, 0])
+    expect([await rate(5n, 900, 8), await rate(6n, 5000), await rate(7n, 5000)]).to.deep.equal([
+      undefined,
+      undefined,
+      undefined
+    ])
+  })
+
+  it('the usage of a new manager is current after a minute if the version of the statistics never moves', async () => {
+    setManager(0n)
+    setManager(10n)
+    for (let i = 0; i < 12; i++) expect(await poll(1n, 0)).to.equal(undefined)
+    expect(await poll(1n, 0)).to.include({ at: now })
+  })
+
+  it('the poller finds the info entries that precede thousands of debug entries', async () => {
+    const entry = { name: 'mon.a', stamp: '2026-11-22T15:22:44.500000+0000', priority: '[INF]', message: 'm' }
+    const log = Array.from({ length: 5000 }, (_, seq) => ({ ...entry, seq }))
+    reply = (_, cmd) => log.slice(-(cmd as unknown as { num: number }).num).filter(({ seq }) => seq < 185)
+    await poller.logTail(signal)
+    expect(cluster.model.log).to.have.length(185)
   })
 
   it('a failed usage poll keeps the last statistics, and records EACCES in usageError', async () => {

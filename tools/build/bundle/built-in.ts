@@ -1,5 +1,3 @@
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import type { Plugin } from 'esbuild'
 
 /**
@@ -14,6 +12,11 @@ export class DefaultJsonSchemaValidator {
   }
 }`
 
+const PAGE_FILES = new URL('../../../packages/observe/src/page-files.ts', import.meta.url).href
+
+/** Third-party modules inside the inlined files, which esbuild's metafile does not list. */
+export const INLINED_MODULES = ['node_modules/preact/dist/preact.mjs']
+
 /** Inlines the files that the source reads at run time, so that neither the program nor a package depends on its location. */
 export const builtIn: Plugin = {
   name: 'built-in files',
@@ -21,11 +24,9 @@ export const builtIn: Plugin = {
     build.onLoad({ filter: /@modelcontextprotocol[\\/]server[\\/]dist[\\/]shimsNode\.mjs$/ }, () => ({
       contents: WITHOUT_ELICITATION
     }))
-    build.onLoad({ filter: /observe[\\/]src[\\/]page-files\.ts$/ }, async ({ path }) => {
-      const names = ['html', 'css', 'js']
-      const texts = await Promise.all(names.map(name => readFile(join(path, `../../page/page.${name}`), 'utf8')))
-      const files = Object.fromEntries(names.map((name, i) => [name, texts[i]]))
-      return { contents: `export const pageFiles = () => (${JSON.stringify(files)})` }
+    build.onLoad({ filter: /observe[\\/]src[\\/]page-files\.ts$/ }, async () => {
+      const { pageFiles } = (await import(PAGE_FILES)) as { readonly pageFiles: () => unknown }
+      return { contents: `export const pageFiles = () => (${JSON.stringify(pageFiles())})` }
     })
   }
 }

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { basename, join } from 'node:path'
 import { build, stop, transform } from 'esbuild'
-import { builtIn } from './built-in.js'
+import { builtIn, INLINED_MODULES } from './built-in.js'
 import { chunksOf, closure } from './chunk.js'
 import { lazyImports } from './lazy-imports.js'
 import { licensesOf, sbomOf } from './licenses.js'
@@ -75,8 +75,9 @@ async function program(): Promise<Program> {
   const places = new Map([...groups].flatMap(([file, names]) => names.map(name => [name, file] as const)))
   const files = new Map([['version', version]])
   for (const [file, names] of groups) files.set(`${version}/${file}`, fileOf(names, sources, places))
-  files.set('LICENSES.txt', licensesOf(root, Object.keys(metafile.inputs)))
-  files.set('sbom.cdx.json', sbomOf(root, Object.keys(metafile.inputs)))
+  const modules = [...Object.keys(metafile.inputs), ...INLINED_MODULES]
+  files.set('LICENSES.txt', licensesOf(root, modules))
+  files.set('sbom.cdx.json', sbomOf(root, modules))
   return {
     files,
     modulesOf: entries =>

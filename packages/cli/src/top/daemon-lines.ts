@@ -33,11 +33,17 @@ function monitorSummary(monitors: readonly MonitorView[]): Line {
   const names = (inQuorum: boolean): string =>
     monitors.flatMap(mon => (mon.inQuorum === inQuorum ? [mon.name] : [])).join(',')
   const quorum = names(true)
+  const reachable = monitors.filter(({ unreachable }) => unreachable === undefined)
+  // If all that answer say that they are in a quorum, or none answers, this host may be the one that is cut off.
+  const isUnknown =
+    reachable.length < monitors.length && reachable.every(({ state }) => state === 'leader' || state === 'peon')
   const others = names(false)
   const daemons = `${monitors.length} daemon${monitors.length === 1 ? '' : 's'}, `
   return [
     span(daemons),
-    quorum === '' ? span('no quorum', 'bad') : escapedSpan(`quorum ${quorum}`),
+    quorum === ''
+      ? span(isUnknown ? `${reachable.length} reachable, quorum unknown` : 'no quorum', 'bad')
+      : escapedSpan(`quorum ${quorum}`),
     ...(others === '' || quorum === '' ? [] : [escapedSpan(`, out of quorum: ${others}`, 'bad')])
   ]
 }
@@ -51,7 +57,7 @@ function piece(mon: MonitorView, now: number): Line {
 function stateOf({ state, unreachable, inQuorum }: MonitorView, now: number): string {
   if (unreachable !== undefined) return `unreachable for ${formatTimespan((now - unreachable.since) / 1000)}`
   if (state === undefined) return inQuorum ? 'in quorum' : 'not pinged yet'
-  return inQuorum ? state : `${state}, out of quorum`
+  return inQuorum || state === 'leader' || state === 'peon' ? state : `${state}, out of quorum`
 }
 
 function styleOf({ unreachable, inQuorum }: MonitorView): Style {
@@ -118,7 +124,7 @@ function osdSummary({ total, up, in: isIn, epoch, flags }: OsdsView): Line {
 }
 
 function statePiece([state, count]: readonly [string, number]): Line {
-  return [escapedSpan(`${count} ${state}`, state.startsWith('down') ? 'bad' : 'warning')]
+  return [escapedSpan(`${count} ${state}`, state.startsWith('down') || state === 'full' ? 'bad' : 'warning')]
 }
 
 function downPiece({ host, osds, total, since }: DownView, now: number): Line {

@@ -7,6 +7,7 @@ import { Canvas, Throttle, Terminal } from '../terminal/screen.js'
 import { wantsColour } from '../terminal/span.js'
 import { formatLocal } from '../terminal/units.js'
 import { clientRates } from './data-lines.js'
+import { withLastKnown } from './layout.js'
 import { Views } from './views.js'
 import type { Io } from '../io.js'
 import type { ClusterModel } from '@cephwire/observe'
@@ -90,7 +91,7 @@ const NO_HEALTH_HINT = "No health report yet: monitors send none without the cap
 export function openLineDisplay({ io, cluster, fail }: DisplayInit): Display {
   let before: string | undefined
   const pace = new Throttle(LINE_INTERVAL_MS, () => {
-    const now = cluster.sources().model
+    const now = withLastKnown(cluster.sources().model)
     const text = escapeLine(partsOf(now).join('; '))
     if (text === before || now.health === undefined) return
     before = text
@@ -98,7 +99,7 @@ export function openLineDisplay({ io, cluster, fail }: DisplayInit): Display {
     writeData(io.stdout, `${time} ${text}\n`).catch(fail)
   })
   const hintTimer = setTimeout(() => {
-    if (cluster.sources().model.health === undefined) printStderr(io, NO_HEALTH_HINT).catch(fail)
+    if (withLastKnown(cluster.sources().model).health === undefined) printStderr(io, NO_HEALTH_HINT).catch(fail)
   }, NO_HEALTH_TIMEOUT_MS)
   return {
     changed: () => pace.request(),

@@ -1,5 +1,6 @@
 import { escapeLine } from '../escape.js'
 import { clipLine, span } from '../terminal/span.js'
+import type { ClusterModel } from '@cephwire/observe'
 import type { Line, Span, Style } from '../terminal/span.js'
 
 /** Section of the `cephwire top` screen. Its height adapts to the available rows. */
@@ -101,6 +102,19 @@ export function escapedSpan(text: string, style: Style = 'plain'): Span {
 export function severityStyle(severity: string): Style {
   if (severity === 'HEALTH_OK') return 'good'
   return severity === 'HEALTH_WARN' ? 'warning' : 'bad'
+}
+
+/** Dims the green spans of a line, for values that are stale. */
+export const withoutGreen = (line: Line): Line =>
+  line.map(each => (each.style === 'good' ? span(each.text, 'dim') : each))
+
+/** Returns the model with its stale values put back, since `cephwire top` shows and marks them. */
+export const withLastKnown = (model: ClusterModel): ClusterModel => ({ ...model, ...model.lastKnown })
+
+/** Formats a timestamp as a local date: `2026-11-22`. */
+export function date(millis: number, utcOffset: number): string {
+  const moved = new Date(millis + utcOffset * 60_000)
+  return Number.isNaN(moved.getTime()) ? '----------' : moved.toISOString().slice(0, 10)
 }
 
 /** Formats a timestamp as a local time of day: `15:25:07`. */

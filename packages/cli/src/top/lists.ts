@@ -1,8 +1,9 @@
 import { formatBytes } from '@cephwire/internal'
 import { fields, list, number } from '@cephwire/observe/json'
 import { escapeLine } from '../escape.js'
-import { byActivity, poolColumns } from './data-lines.js'
-import type { ClusterModel, OsdTree, PoolView, TreeNode } from '@cephwire/observe'
+import { byActivity, poolColumns, poolRows } from './pool-table.js'
+import type { PoolRow } from './pool-table.js'
+import type { ClusterModel, Fullness, OsdTree, TreeNode } from '@cephwire/observe'
 import type { Column } from '../terminal/table.js'
 
 /** Cluster data from which `cephwire top` builds its pool and OSD lists. */
@@ -24,7 +25,7 @@ interface Order<Row> {
 /** Definition of a full-screen list in `cephwire top`, such as the pool list or the OSD list. */
 export interface List<Row> {
   readonly title: string
-  readonly columns: readonly Column<Row>[]
+  readonly columns: (rows: readonly Row[]) => readonly Column<Row>[]
   /** Sort orders of a `cephwire top` list. The `s` key cycles through them. */
   readonly orders: readonly Order<Row>[]
   readonly rows: (sources: Sources) => readonly Row[]
@@ -34,19 +35,19 @@ export interface List<Row> {
   readonly details: (row: Row) => Query
 }
 
-const poolOrders: readonly Order<PoolView>[] = [
+const poolOrders: readonly Order<PoolRow>[] = [
   { name: 'I/O', compare: byActivity },
-  { name: 'used', compare: (a, b) => b.used - a.used },
-  { name: '%used', compare: (a, b) => b.usedRatio - a.usedRatio },
-  { name: 'objects', compare: (a, b) => b.objects - a.objects },
+  { name: 'used', compare: (a, b) => (b.stats?.used ?? 0) - (a.stats?.used ?? 0) },
+  { name: '%used', compare: (a, b) => (b.stats?.usedRatio ?? 0) - (a.stats?.usedRatio ?? 0) },
+  { name: 'objects', compare: (a, b) => (b.stats?.objects ?? 0) - (a.stats?.objects ?? 0) },
   { name: 'name', compare: (a, b) => compareText(a.name, b.name) }
 ]
 
-export const poolList: List<PoolView> = {
+export const poolList: List<PoolRow> = {
   title: 'pools',
   columns: poolColumns,
   orders: poolOrders,
-  rows: ({ model }) => model.usage?.pools ?? [],
+  rows: ({ model }) => poolRows(model),
   nameOf: ({ name }) => `pool ${name}`,
   details: ({ name }) => ({ prefix: 'osd pool get', pool: name, var: 'all' })
 }
@@ -60,6 +61,7 @@ interface OsdRow {
   readonly host: string
   readonly up: boolean
   readonly weight: number
+  readonly fullness: Fullness | undefined
   readonly df:
     | { readonly pgs: number; readonly size: number; readonly used: number; readonly utilization: number }
     | undefined
@@ -80,12 +82,14 @@ const osdOrders: readonly Order<OsdRow>[] = [
 
 export const osdList: List<OsdRow> = {
   title: 'OSDs',
-  columns: [
+  columns: () => [
     { title: 'OSD', text: ({ id }) => `osd.${id}`, style: () => 'bold' },
     {
       title: 'STATE',
-      text: ({ up, weight }) => `${up ? 'up' : 'down'}/${weight > 0 ? 'in' : 'out'}`,
-      style: ({ up, weight }) => (!up ? 'bad' : weight > 0 ? 'good' : 'warning')
+      text: ({ up, weight, fullness }) =>
+        `${up ? 'up' : 'down'}/${weight > 0 ? 'in' : 'out'}${fullness === undefined ? '' : `, ${fullness}`}`,
+      style: ({ up, weight, fullness }) =>
+        !up || fullness === 'full' ? 'bad' : weight > 0 && fullness === undefined ? 'good' : 'warning'
     },
     { title: 'HOST', text: ({ host }) => escapeLine(host), minWidth: 8, rank: 2 },
     { title: 'REWEIGHT', text: ({ weight }) => weight.toFixed(2), align: 'right', rank: 1 },
@@ -110,7 +114,7 @@ export const osdList: List<OsdRow> = {
 
 function osdsIn(node: TreeNode, parent: string): readonly Omit<OsdRow, 'df'>[] {
   if ('children' in node) return node.children.flatMap(child => osdsIn(child, node.name))
-  return [{ id: node.id, host: parent, up: node.up, weight: node.weight }]
+  return [{ id: node.id, host: parent, up: node.up, weight: node.weight, fullness: node.fullness }]
 }
 
 /** Parses one node of `ceph osd df -f json`. See OSDUtilizationFormatDumper in src/mgr/DaemonServer.cc. */

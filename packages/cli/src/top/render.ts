@@ -2,8 +2,22 @@ import { formatTimespan } from '@cephwire/internal'
 import { clipLine, paint, span, spread } from '../terminal/span.js'
 import { severityTag } from '../watch/health.js'
 import { monitorSection, osdSection, mgrLine } from './daemon-lines.js'
-import { poolSection, dataLines, pgSection, progressLines } from './data-lines.js'
-import { allot, gutter, fixed, clock, keysLine, escapedSpan, severityStyle, shortened, share } from './layout.js'
+import { dataLines, pgSection, progressLines } from './data-lines.js'
+import {
+  allot,
+  gutter,
+  fixed,
+  clock,
+  date,
+  keysLine,
+  escapedSpan,
+  severityStyle,
+  shortened,
+  share,
+  withLastKnown,
+  withoutGreen
+} from './layout.js'
+import { poolSection } from './pool-table.js'
 import { staleReason } from '@cephwire/observe'
 import type { Line, Style } from '../terminal/span.js'
 import type { HealthCheck } from '@cephwire/observe/json'
@@ -31,18 +45,19 @@ const FOOTER = keysLine({ p: 'pools', o: 'OSDs', w: 'all warnings', '^L': 'redra
 
 /** Renders the overview screen of `cephwire top` as lines. The last row lists the key bindings. */
 export function render(model: ClusterModel, { columns, rows, colour }: RenderOptions): readonly string[] {
+  const isStale = staleReason(model) !== undefined
   const hasFooter = rows >= MIN_ROWS_WITH_FOOTER
   const bodyRows = hasFooter ? rows - 1 : rows
-  const lines = allot(sectionsOf(model, columns, { spacious: rows >= MIN_SPACIOUS_ROWS }), bodyRows)
+  const lines = allot(sectionsOf(withLastKnown(model), columns, { spacious: rows >= MIN_SPACIOUS_ROWS }), bodyRows)
   if (hasFooter) while (lines.length < bodyRows) lines.push([])
   return [...lines, ...(hasFooter ? [FOOTER] : [])]
     .slice(-Math.max(0, rows))
-    .map(line => paint(clipLine(line, columns), colour))
+    .map(line => paint(clipLine(isStale ? withoutGreen(line) : line, columns), colour))
 }
 
 /** Renders the overview as plain text of at most `rows` lines, without the padding and the key bindings of a screen. */
 export function renderText(model: ClusterModel, { columns, rows }: Omit<RenderOptions, 'colour'>): string {
-  const lines = allot(sectionsOf(model, columns, { spacious: true }), rows)
+  const lines = allot(sectionsOf(withLastKnown(model), columns, { spacious: true }), rows)
   return lines.map(line => paint(clipLine(line, columns), false)).join('\n')
 }
 
@@ -91,15 +106,20 @@ export function headerLine(model: ClusterModel, columns: number): Line {
   return whole.at(-1) === time[0] ? whole : spread(left, time, columns)
 }
 
-function sessionLine({ session, now }: ClusterModel): Line {
+function sessionLine(model: ClusterModel): Line {
+  const { session, now, health } = model
+  const stale = health === undefined ? undefined : staleReason(model)
   const since = formatTimespan((now - session.since) / 1000)
   if (session.state === 'have_session') {
+    if (stale !== undefined) return [escapedSpan(stale, 'bad')]
     const before =
       session.previousMonitor === undefined ? [] : [escapedSpan(`, previously mon.${session.previousMonitor}`)]
     return [escapedSpan(`mon.${session.monitor}`, 'bold'), escapedSpan(` at ${session.addr} for ${since}`), ...before]
   }
+  const alarm = span(` NO SESSION for ${since} `, 'alarm')
+  if (stale !== undefined) return [alarm, escapedSpan(` ${stale}`, 'bad')]
   const cause = session.cause === undefined ? [] : [escapedSpan(`: ${session.cause}`, 'bad')]
-  return [span(` NO SESSION for ${since} `, 'alarm'), span(' hunting for a monitor'), ...cause]
+  return [alarm, span(' hunting for a monitor'), ...cause]
 }
 
 const HEALTH_RANK = 1
@@ -155,18 +175,19 @@ const styles: ReadonlyMap<string, Style> = new Map([
 ])
 
 /** Builds the section of `cephwire top` that shows the latest cluster log entries. */
-function logSection({ log, utcOffset }: ClusterModel): Section {
+function logSection({ log, utcOffset, now }: ClusterModel): Section {
   const title: Line = [span('LOG', 'dim')]
   return {
     rank: LOG_RANK,
     minRows: Math.min(3, log.length + 1),
     maxRows: log.length + 1,
-    lines: rows => [title, ...(rows > 1 ? log.slice(1 - rows) : []).map(line => logLine(line, utcOffset))]
+    lines: rows => [title, ...(rows > 1 ? log.slice(1 - rows) : []).map(line => logLine(line, utcOffset, now))]
   }
 }
 
-function logLine({ at, who, priority, message }: LogView, utcOffset: number): Line {
-  const head = span(`${clock(at, utcOffset)} `, 'dim')
+function logLine({ at, who, priority, message }: LogView, utcOffset: number, now: number): Line {
+  const day = date(at, utcOffset)
+  const head = span(`${day === date(now, utcOffset) ? '' : `${day} `}${clock(at, utcOffset)} `, 'dim')
   return [
     head,
     escapedSpan(`${who} `),

@@ -1,7 +1,8 @@
+import { staleReason } from '@cephwire/observe'
 import { parseCephJson } from '@cephwire/mon-client/internal'
 import { clipLine, paint, span } from '../terminal/span.js'
 import { table } from '../terminal/table.js'
-import { keysLine, escapedSpan } from './layout.js'
+import { withLastKnown, withoutGreen, keysLine, escapedSpan } from './layout.js'
 import { detailsOf, osdList, poolList } from './lists.js'
 import { bySeverity, checkLines, headerLine, render } from './render.js'
 import type { Line } from '../terminal/span.js'
@@ -88,14 +89,22 @@ export class Views {
   }
 
   render({ columns, rows }: Size, { colour }: { readonly colour: boolean }): string[] {
-    const { model } = this.#cluster.sources()
+    const { model } = this.#sources()
     const view = this.#open.at(-1)
     if (view === undefined) return [...render(model, { columns, rows, colour })]
     view.refresh?.()
+    const isStale = staleReason(model) !== undefined
     const shown = [headerLine(model, columns), ...view.lines({ columns, rows: Math.max(0, rows - 2) })]
     while (shown.length < rows - 1) shown.push([])
     const keys = keysLine({ ...view.keys, Esc: 'back', q: 'quit' })
-    return [...shown, keys].slice(-rows).map(line => paint(clipLine(line, columns), colour))
+    return [...shown, keys]
+      .slice(-rows)
+      .map(line => paint(clipLine(isStale ? withoutGreen(line) : line, columns), colour))
+  }
+
+  #sources(): ReturnType<ClusterSource['sources']> {
+    const { model, tree } = this.#cluster.sources()
+    return { model: withLastKnown(model), tree }
   }
 
   #viewOf(key: string): View | boolean {
@@ -107,7 +116,7 @@ export class Views {
 
   #warnings(): View {
     return scrolled(() => {
-      const checks = bySeverity(this.#cluster.sources().model.health?.checks ?? [])
+      const checks = bySeverity(this.#sources().model.health?.checks ?? [])
       return checks.length === 0 ? [[span('No health warnings')]] : checkLines(checks, Infinity)
     })
   }
@@ -116,7 +125,7 @@ export class Views {
     let selected = 0
     let order = 0
     const rows = (): readonly Row[] => {
-      const found = list.rows({ ...this.#cluster.sources(), osdDf: this.#osdDf }).toSorted(list.orders[order]!.compare)
+      const found = list.rows({ ...this.#sources(), osdDf: this.#osdDf }).toSorted(list.orders[order]!.compare)
       selected = Math.max(0, Math.min(selected, found.length - 1))
       return found
     }
@@ -127,7 +136,7 @@ export class Views {
         const all = rows()
         const space = Math.max(1, size.rows - 2)
         const from = Math.max(0, Math.min(selected - Math.floor(space / 2), all.length - space))
-        const [titles, ...shown] = table(all.slice(from, from + space), list.columns, size.columns - 2)
+        const [titles, ...shown] = table(all.slice(from, from + space), list.columns(all), size.columns - 2)
         return [
           [span(`${list.title}: ${all.length}, by ${list.orders[order]!.name}`, 'dim')],
           [span('  '), ...titles!],
@@ -162,12 +171,12 @@ export class Views {
       }
     )
     return scrolled(columns => {
-      const rows = list.rows({ ...this.#cluster.sources(), osdDf: this.#osdDf })
+      const rows = list.rows({ ...this.#sources(), osdDf: this.#osdDf })
       const now = rows.filter(row => list.nameOf(row) === name)
       const gone: Line = [span(' no longer exists', 'bad')]
       return [
         [escapedSpan(name, 'bold'), ...(now.length === 0 ? gone : [])],
-        ...table(now, list.columns, columns),
+        ...table(now, list.columns(now), columns),
         [],
         ...output
       ]

@@ -1,12 +1,11 @@
-import { run } from '@cephwire/cli'
 import { connect } from '@cephwire/mon-client'
 import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { Browser } from '@cephwire/testing/screens'
 import { ownTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
-import { fakeIo } from '../support/io.js'
-import { tap } from '../support/tap.js'
+import { serve } from '../support/serve.js'
+import type { Served } from '../support/serve.js'
 import type { Cluster } from '@cephwire/testing/ceph'
 
 for (const release of releasesUnderTest()) {
@@ -16,8 +15,7 @@ for (const release of releasesUnderTest()) {
     function () {
       let cluster: Cluster
       let url: string
-      const stop = new AbortController()
-      let running: Promise<number> | undefined
+      let served: Served | undefined
       let browser: Browser | undefined
       let read: (expression: string) => Promise<string>
 
@@ -25,18 +23,14 @@ for (const release of releasesUnderTest()) {
         // Let a single OSD report a peer as down, after a short grace period.
         const settings = { mon_osd_min_down_reporters: '1', osd_heartbeat_grace: '4', osd_heartbeat_interval: '1' }
         cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
-        const printed = new Promise<string>(resolve => {
-          const io = tap(fakeIo({ signal: stop.signal }), text => text.endsWith('\n') && resolve(text.trim()))
-          running = run(['-c', cluster.conf, '-k', cluster.keyring, 'serve', '--listen', '127.0.0.1:0'], io)
-        })
-        url = await printed
+        served = await serve(['-c', cluster.conf])
+        url = served.url
         browser = new Browser()
         read = await browser.open(url)
       })
       after(() => browser?.close())
       after(async () => {
-        stop.abort()
-        await running
+        await served?.stop()
         await cluster.stop()
       })
 
@@ -93,7 +87,7 @@ for (const release of releasesUnderTest()) {
         await until('down in the metrics', async () => (await metrics()).includes('cephwire_up 0'))
         expect(await metrics()).to.not.include('ceph_health_status')
         const taken = ownTime()
-        await until('stale on the page', async () => (await text()).includes('Stale: mon.a has sent no health'))
+        await until('stale on the page', async () => (await text()).includes('mon.a has sent no health'))
         expect(taken()).to.be.lessThan(3000)
         expect(await read('document.title')).to.match(/^Unknown/)
         expect(await (await fetch(new URL('state', url))).json()).to.nested.include({

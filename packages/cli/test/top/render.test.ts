@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
-import { widthOf } from '../../src/terminal/span.js'
+import { paint, span, widthOf } from '../../src/terminal/span.js'
 import { render } from '../../src/top/render.js'
 import { EMPTY_MODEL } from '../support/top-models.js'
 import type { ClusterModel, OsdsView } from '@cephwire/observe'
@@ -76,7 +76,7 @@ describe('top: overview', () => {
       ['down/in', 23],
       ['down/out', 1]
     ] as const
-    const osds: OsdsView = { epoch: 7, total: 5000, up: 4976, in: 4999, states, flags: [], down }
+    const osds: OsdsView = { epoch: 7, total: 5000, up: 4976, in: 4999, states, flags: [], down, pools: [] }
     const lines = screen({ ...EMPTY_MODEL, osds }, 80, 24)
     expect(lines.slice(6, 9)).to.deep.equal([
       'osd      5000 osds: 4976 up, 4999 in; epoch 7  23 down/in  1 down/out',
@@ -87,7 +87,16 @@ describe('top: overview', () => {
 
   it('`cephwire top` truncates the list of hosts with down OSDs, and shows how many are hidden', () => {
     const down = Array.from({ length: 250 }, (_, i) => ({ host: `node${i}`, osds: [20 * i], total: 20, since: 0 }))
-    const osds: OsdsView = { epoch: 7, total: 5000, up: 4750, in: 5000, states: [['down/in', 250]], flags: [], down }
+    const osds: OsdsView = {
+      epoch: 7,
+      total: 5000,
+      up: 4750,
+      in: 5000,
+      states: [['down/in', 250]],
+      flags: [],
+      down,
+      pools: []
+    }
     const text = screen({ ...EMPTY_MODEL, osds }, 80, 24).join('\n')
     expect(text).to.match(/osd\.0 down on node0 {2}osd\.20 down on node1 /)
     expect(text).to.match(/… 2\d\d more\n/)
@@ -96,17 +105,17 @@ describe('top: overview', () => {
   it('`cephwire top` escapes terminal control characters in every string from the cluster', () => {
     const evil = 'x\x1b[2J\n\u202e'
     const { usage, ...healthy } = recorded('healthy')
-    const pools = usage!.pools.map(pool => ({ ...pool, name: evil }))
+    const pools = healthy.osds!.pools.map(pool => ({ ...pool, name: evil }))
     const log = [{ at: 0, who: evil, priority: evil, message: evil }]
     const checks = [{ code: evil, severity: evil as never, message: evil, detail: [evil], muted: true }]
     const monitors = [{ ...healthy.monitors[0]!, name: evil, state: evil, unreachable: { since: 0, reason: evil } }]
     const mgr = { active: evil, available: true, standbys: [evil], since: 0 }
-    const osds = { ...healthy.osds!, states: [[evil, 1] as const], flags: [evil] }
+    const osds = { ...healthy.osds!, states: [[evil, 1] as const], flags: [evil], pools }
     const progress = [{ message: evil, ratio: 0.5 }]
     const states = [[evil, 3] as const]
     const session = { state: 'hunting' as const, since: 0, cause: evil, previousMonitor: evil }
     const health = { at: healthy.now, status: evil as never, checks }
-    const all = { usage: { ...usage!, pools, progress, states }, log, monitors, mgr, osds, session, health }
+    const all = { usage: { ...usage!, progress, states }, log, monitors, mgr, osds, session, health }
     const model = { ...healthy, ...all, release: evil, fsid: evil }
     for (const [columns, rows] of sizes) {
       const text = render(model, { columns, rows, colour: false }).join('')
@@ -124,6 +133,59 @@ describe('top: overview', () => {
     const stripped = coloured.map(line => line.replace(/\x1b\[[\d;]*m/g, ''))
     expect(coloured.join('')).to.include('\x1b[1;31m')
     expect(stripped).to.deep.equal(render(model, { ...options, colour: false }))
+  })
+
+  const GREEN = paint([span('x', 'good')], true).split('x')[0]!
+  const greenIn = (model: ClusterModel): string[] =>
+    render(model, { columns: 200, rows: 50, colour: true }).filter(line => line.includes(GREEN))
+
+  it('`cephwire top` shows the last known values of a stale model, and nothing in green', () => {
+    const { health, mgr, osds, usage, ...rest } = recorded('healthy')
+    const stale = {
+      ...rest,
+      health: undefined,
+      mgr: undefined,
+      osds: undefined,
+      usage: undefined,
+      lastKnown: { health, mgr, osds, usage }
+    }
+    expect(greenIn(recorded('healthy'))).to.not.deep.equal([])
+    expect(greenIn(stale)).to.deep.equal([])
+    expect(screen(stale, 200, 50).join('\n')).to.match(/^HEALTH_OK +STALE[^]*active\+clean/)
+  })
+
+  it('`cephwire top` lists the pools without a manager, and their PG states are not green', () => {
+    const { usage, ...rest } = recorded('healthy')
+    const model = { ...rest, usage: undefined, usageError: 'no active manager', lastKnown: { usage } }
+    expect(greenIn(model).join()).to.not.include('active+clean')
+    expect(screen(model, 80, 24).join('\n'))
+      .to.include('; no active manager')
+      .and.include(usage!.pools[0]!.name.slice(0, 9))
+  })
+
+  it('`cephwire top` lists a pool that its quota blocks first, with the quota and its use', () => {
+    const { usage, osds, ...rest } = recorded('healthy')
+    const quota = { bytes: 1024, objects: 0, usedRatio: 1.25, avail: 0 }
+    const pools = [
+      ...osds!.pools,
+      { name: 'q', id: 99, pgs: 1, quotaBytes: 1024, quotaObjects: 0, fullness: 'full_quota' } as const
+    ]
+    const stats = [...usage!.pools, { ...usage!.pools[0]!, id: 99, quota }]
+    const lines = screen({ ...rest, osds: { ...osds!, pools }, usage: { ...usage!, pools: stats } }, 80, 24)
+    expect(lines[lines.findIndex(line => line.startsWith('POOL')) + 1]).to.match(/^q .* full: quota 125% of 1 KiB$/)
+  })
+
+  it('`cephwire top` shows the date of a log entry from an earlier day', () => {
+    const log = [86_400_000, 0].map(age => ({
+      at: EMPTY_MODEL.now - age,
+      who: 'mon.a',
+      priority: '[INF]',
+      message: 'm'
+    }))
+    expect(screen({ ...EMPTY_MODEL, log }, 80, 24)).to.include.members([
+      '2026-11-21 12:00:00 mon.a [INF] m',
+      '12:00:00 mon.a [INF] m'
+    ])
   })
 
   it('`cephwire top` lists the key bindings in a footer', () => {

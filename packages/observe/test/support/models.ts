@@ -1,7 +1,9 @@
-import type { ClusterModel } from '@cephwire/observe'
+import type { ClusterModel, PoolInfo } from '@cephwire/observe'
 
 const now = Date.UTC(2026, 10, 22, 12)
 const quiet = { readBytes: 0, writeBytes: 0, reads: 0, writes: 0 }
+
+export const pool: PoolInfo = { name: 'rbd', id: 4, pgs: 32, quotaBytes: 0, quotaObjects: 0, fullness: undefined }
 
 /** Model of a cluster with one health warning, two monitors and one pool. */
 export const model: ClusterModel = {
@@ -35,7 +37,7 @@ export const model: ClusterModel = {
     }
   ],
   mgr: { active: 'x', available: true, standbys: ['y'], since: now - 3_600_000 },
-  osds: undefined,
+  osds: { epoch: 7, total: 3, up: 3, in: 3, states: [], flags: [], down: [], pools: [pool] },
   usage: {
     at: now,
     pgs: 65,
@@ -46,6 +48,7 @@ export const model: ClusterModel = {
     objects: 400,
     data: 26_214_400,
     used: 40_370_176,
+    allocated: 40_000_000,
     avail: 764_936_192,
     total: 805_306_368,
     client: { ...quiet, writeBytes: 3_355_443, writes: 51 },
@@ -60,6 +63,7 @@ export const model: ClusterModel = {
         used: 26,
         usedRatio: 0.25,
         avail: 99,
+        quota: undefined,
         io: undefined,
         ioTotals: { readBytes: 70, writeBytes: 90, reads: 7, writes: 9 }
       }
