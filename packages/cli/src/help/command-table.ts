@@ -75,7 +75,7 @@ export const commandTable = {
     summary: 'Serve a live web page and Prometheus metrics',
     usage: ['[FLAGS]'],
     description: [
-      'Serves a live page of the cluster, and /metrics for Prometheus, until ^C.',
+      'Serves a live page of the cluster, and /metrics for Prometheus, until ^C. It waits for a cluster that is down.',
       "Needs the caps mon 'allow r'. The server is read-only and has no login: everyone who can reach its address can " +
         'see the cluster.'
     ],
