@@ -7,8 +7,8 @@ import type { CryptoKey } from './crypto-key.js'
 import type { KeyringErrorOptions } from './errors.js'
 
 /**
- * Parses a base64 key, as found after `key =` in a keyring, in `--key` or in a keyfile. Ignores surrounding whitespace
- * and trailing bytes after the encoded key.
+ * Parses a base64 key, as found after `key =` in a keyring, in `--key` or in a keyfile. Ignores a byte order mark,
+ * surrounding whitespace and trailing bytes after the encoded key.
  *
  * @param options file and line to report in errors. A number is ignored, so that `texts.map(parseKey)` works
  * @throws KeyringError with the reason. The error never quotes the input
@@ -18,8 +18,14 @@ export function parseKey(text: string | Uint8Array, options: KeyringErrorOptions
   checkOptions(location, { file: 'string', line: 'size', missingEntity: 'string', cause: 'any' }, 'parseKey')
   const input = typeof text === 'string' ? new TextEncoder().encode(text) : text
   if (input.includes(OPEN)) throw new KeyringError(KEYRING_MESSAGE, { ...location, reason: 'wrong-kind' })
-  return parseKeyValue(input, location)
+  return parseKeyValue(withoutByteOrderMark(input), location)
 }
+
+const BYTE_ORDER_MARK = [0xef, 0xbb, 0xbf]
+
+/** Returns a view of UTF-8 text without its byte order mark. A TextDecoder would copy the key into a string. */
+export const withoutByteOrderMark = (text: Uint8Array): Uint8Array =>
+  BYTE_ORDER_MARK.every((byte, i) => text[i] === byte) ? text.subarray(BYTE_ORDER_MARK.length) : text
 
 /** Parses a key like `parseKey()`, for a value that cannot be a whole keyring: the value after `key =` in a keyring. */
 export function parseKeyValue(value: Uint8Array, location: KeyringErrorOptions): CryptoKey {

@@ -53,6 +53,7 @@ describe('Keyring.parse()', () => {
     })
   }
   reads('CRLF line endings', section(`key = ${KEY}`, '').replaceAll('\n', '\r\n'))
+  reads('CR line endings', `# one\n${section(`key = ${KEY.slice(0, 20)}\\`, KEY.slice(20), '')}`.replaceAll('\n', '\r'))
   reads('a double-quoted value', section(`key = "${KEY}"`))
   reads('a single-quoted value', section(`key='${KEY}' # comment`))
   reads('comments', `# one\n; two\n\n${section(`  # three`, `key = ${KEY} ; four`)}`)

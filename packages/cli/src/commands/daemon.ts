@@ -1,11 +1,11 @@
 import { createConnection } from 'node:net'
-import { readFile, stat } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { sep } from 'node:path'
 import { findCommand } from '@cephwire/commands/internal/argparse'
 import { homeDirectory, programDataDirectory } from '@cephwire/internal'
 import { errnoText, resolveConfig } from '@cephwire/mon-client'
-import { parseCephArgs, parseCephConf } from '@cephwire/mon-client/internal'
+import { parseCephArgs, readCephConf } from '@cephwire/mon-client/internal'
 import { CephError } from '@cephwire/codec'
 import { isError } from '@cephwire/codec/internal'
 import { connectionOptions } from '../client.js'
@@ -186,7 +186,7 @@ const isSocket = (path: string): Promise<boolean> =>
 
 async function pathOf(name: string, pid: string, options: MonClientOptions, env: Environment): Promise<string> {
   const { entity, cluster, confFile } = await resolveConfig({ ...options, name }, env)
-  const conf = confFile === undefined ? undefined : parseCephConf(await readFile(confFile, 'utf8'), confFile)
+  const conf = confFile === undefined ? undefined : readCephConf(confFile)
   const variables: Readonly<Record<string, string>> = {
     cluster,
     type: entity.type,

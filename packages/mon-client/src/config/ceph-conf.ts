@@ -84,7 +84,7 @@ export function sectionsOf(entity: string): readonly string[] {
 }
 
 /**
- * Parses the text of a ceph.conf with Ceph's grammar. Also accepts a byte order mark, whitespace-only lines before the
+ * Parses the text of a ceph.conf with Ceph's grammar. Also accepts whitespace-only lines before the
  * first section and a missing final newline. Include directives are not supported.
  *
  * @param file path for error messages
@@ -92,7 +92,7 @@ export function sectionsOf(entity: string): readonly string[] {
  */
 export function parseCephConf(text: string, file: string): CephConf {
   const conf = new CephConf(file)
-  const scanner = new ConfScanner(text.startsWith('\ufeff') ? text.slice(1) : text, file)
+  const scanner = new ConfScanner(text, file)
   const nul = scanner.text.indexOf('\0')
   if (nul !== -1) scanner.fail('NUL byte: this is not a configuration file', nul)
   scanner.skipEmptyLines()

@@ -12,7 +12,7 @@ const variables = new Map(
 )
 
 function lookup(text: string): string | undefined {
-  const conf = parseCephConf(text, 'conf.conf')
+  const conf = parseCephConf(new TextDecoder().decode(Buffer.from(text)), 'conf.conf')
   const found = conf.lookup(sectionsOf('client.x'), 'k')
   return (
     found && new ConfigValues({ overrides: [], conf, entity: 'client.x', variables, warnings: [] }).expand(found.value)

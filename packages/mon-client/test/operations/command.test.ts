@@ -133,6 +133,13 @@ describe('decodeCommandReply()', () => {
     )
   })
 
+  it('json() of a MonCommandError parses the output of a refused command, or says to read the status', () => {
+    const refusal = (output: string): MonCommandError =>
+      new MonCommandError({ code: -16, status: 'unsafe', output: Buffer.from(output) }, 'osd ok-to-stop')
+    expect(refusal('{"ok_to_stop":false}\n').json()).to.deep.equal({ ok_to_stop: false })
+    expect(() => refusal('').json()).to.throw(CommandOutputError, 'is empty: read the status of the error')
+  })
+
   it('json() drops a byte order mark', () => {
     expect(answer(0, '', '\uFEFF{}').json()).to.deep.equal({})
   })
