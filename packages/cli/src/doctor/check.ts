@@ -50,7 +50,7 @@ export interface Check {
   readonly explanation?: string
   /**
    * Steps that `cephwire doctor` suggests to fix a problem, one per line. Shell commands and configuration lines are
-   * indented by two spaces.
+   * indented by two spaces. A command with values is built with `shell`, which quotes them.
    */
   readonly advice?: readonly string[]
 }
@@ -113,13 +113,4 @@ export function cipherName(type: number): string {
 /** Describes where a configuration value came from, such as `the command line`, for the output of `cephwire doctor`. */
 export function source(from: string | undefined): string {
   return from === undefined || from === 'default' ? 'the default' : from === 'options' ? 'the command line' : from
-}
-
-/** Quotes a word for a POSIX shell if it contains special characters. */
-export function shellWord(text: string): string {
-  return /^[\w.@:/-]+$/.test(text) ? text : quoted(text)
-}
-
-export function quoted(text: string): string {
-  return `'${text.replaceAll("'", "'\\''")}'`
 }

@@ -5,6 +5,7 @@
 */
 import { authNone, parseAuthEntity } from '@cephwire/auth'
 import { decode, EntityType } from '@cephwire/codec'
+import { shell } from '@cephwire/internal'
 import { crushMapCodec, MdsState, OsdState } from '@cephwire/maps'
 import { connect } from '@cephwire/messenger'
 import { addrFor } from '@cephwire/mon-client/internal'
@@ -99,7 +100,7 @@ async function checkType(client: MonClient, subject: DaemonType, init: PortsInit
     advice: [
       'Open TCP ports 6800 to 7568 (ms_bind_port_min to ms_bind_port_max) on their hosts, and test from this host:',
       '  firewall-cmd --permanent --add-service=ceph && firewall-cmd --reload',
-      `  nc -vz ${host} ${port}`,
+      shell`  nc -vz ${host} ${port}`,
       ...(init.dial === undefined ? bastionAdvice : [])
     ]
   })

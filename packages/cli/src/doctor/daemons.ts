@@ -1,5 +1,6 @@
 import { CommandFlag } from '@cephwire/commands/argparse'
 import { UNLISTED_FLAGS } from '@cephwire/commands/internal/argparse'
+import { shell } from '@cephwire/internal'
 import { fields, list, number, text } from '@cephwire/observe/json'
 import { cut } from '../escape.js'
 import { failed, formatCount, formatList, ok, skipped, warning } from './check.js'
@@ -141,7 +142,7 @@ export function checkOsds({ osdStat, health }: Pick<QueryResults, 'osdStat' | 'h
     advice: [
       'Start each down OSD on its host (with cephadm: ceph-FSID@osd.ID):',
       '  ceph osd tree down',
-      `  systemctl start ceph-osd@${example.slice('osd.'.length)}`
+      shell`  systemctl start ceph-osd@${example.slice('osd.'.length)}`
     ]
   }
   return downCheck.severity === 'HEALTH_ERR' ? failed('osds', finding) : warning('osds', finding)

@@ -1,5 +1,6 @@
+import { shell } from '@cephwire/internal'
 import { isAuthStalled } from './authentication.js'
-import { failed, ok, skipped, warning, formatCount, formatList, source, shellWord } from './check.js'
+import { failed, ok, skipped, warning, formatCount, formatList, source } from './check.js'
 import { monitorAt, quorumOf } from './probe.js'
 import { sessionProblem, isSessionFailure, isReached, monitorsNotInMonMap } from './reachability.js'
 import type { ResolvedConfig } from '@cephwire/mon-client'
@@ -112,7 +113,7 @@ export function checkQuorum(probes: readonly Probe[], view: ClusterView): Check 
     const state = statuses.find(({ name }) => name === monitor.name)?.state
     return `${nameOf(monitor)} is ${state ?? (isUp(monitor) ? 'up but not accepting clients' : 'unreachable')}`
   }
-  const unit = ({ name }: MonitorInfo): string => shellWord(`ceph-mon@${name}`)
+  const unit = ({ name }: MonitorInfo): string => `ceph-mon@${name}`
   const monitors = cluster?.monitors ?? []
   const quorum = quorumOf(view)
   if (quorum !== undefined) {
@@ -126,7 +127,7 @@ export function checkQuorum(probes: readonly Probe[], view: ClusterView): Check 
         'The quorum still serves clients. A monitor that is up but out of quorum cannot reach its peers, or has clock skew.',
       advice: [
         'Start the monitors that are down, and check the rest on their hosts (with cephadm: ceph-FSID@mon.NAME):',
-        ...outside.map(monitor => `  systemctl status ${unit(monitor)}`)
+        ...outside.map(monitor => shell`  systemctl status ${unit(monitor)}`)
       ]
     })
   }
@@ -153,10 +154,10 @@ export function checkQuorum(probes: readonly Probe[], view: ClusterView): Check 
           ]
         : [
             `Start the monitors that are down, each on its host (with cephadm: ceph-${cluster!.fsid}@mon.NAME):`,
-            ...down.map(monitor => `  systemctl start ${unit(monitor)}`),
+            ...down.map(monitor => shell`  systemctl start ${unit(monitor)}`),
             'If a monitor is permanently lost, stop a surviving monitor and remove the lost one from its monmap:',
             '  ceph-mon -i ID --extract-monmap FILE',
-            `  monmaptool FILE --rm ${shellWord(down[0]!.name)}`,
+            shell`  monmaptool FILE --rm ${down[0]!.name}`,
             '  ceph-mon -i ID --inject-monmap FILE'
           ]
   })

@@ -1,3 +1,4 @@
+import { shell } from '@cephwire/internal'
 import { proxyOf } from '../client.js'
 import { ProxyError, messageOf } from '../errors.js'
 import { failed, ok, warning } from './check.js'
@@ -80,7 +81,7 @@ export function unreachableThroughProxy({ target, timedOut, millis }: Probe, fai
     explanation: 'The proxy cannot reach this address, forwarding is not permitted there, or the monitor is down.',
     advice: [
       `Check the proxy's log (for ssh: "open failed"), and test the port from the proxy host:`,
-      `  nc -vz ${target.addr.host} ${target.addr.port}`
+      shell`  nc -vz ${target.addr.host} ${target.addr.port}`
     ]
   }
 }

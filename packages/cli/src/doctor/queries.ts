@@ -1,9 +1,10 @@
+import { shell } from '@cephwire/internal'
 import { ConMode } from '@cephwire/messenger'
 import { MonCommandError, connect, custom } from '@cephwire/mon-client'
 import { messageOf } from '../errors.js'
 import { fields, list } from '@cephwire/observe/json'
 import { cut } from '../escape.js'
-import { failed, ok, quoted, shellWord, skipped, warning } from './check.js'
+import { failed, ok, skipped, warning } from './check.js'
 import { checkDaemonPorts } from './daemon-ports.js'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
 import type { Check } from './check.js'
@@ -110,8 +111,8 @@ export function checkCaps({ quorumStatus, entity: auth }: QueryResults, entity: 
       explanation: 'Its mon caps do not grant read access: "ceph -s" requires mon \'allow r\'.',
       advice: [
         'Review its caps and add the missing ones (list all of them: the command replaces existing caps):',
-        `  ceph auth get ${shellWord(entity)}`,
-        `  ceph auth caps ${shellWord(entity)} mon 'allow r' mgr 'allow r' …`
+        shell`  ceph auth get ${entity}`,
+        shell`  ceph auth caps ${entity} mon 'allow r' mgr 'allow r' …`
       ]
     })
   }
@@ -123,11 +124,11 @@ export function checkCaps({ quorumStatus, entity: auth }: QueryResults, entity: 
   if (caps.length === 0) return ok('caps', `${entity} has read access, but cannot list its own caps`)
   const text = cut(caps.map(([service, cap]) => `${service} '${String(cap)}'`).join(', '), 512)
   if (caps.some(([service]) => service === 'mgr')) return ok('caps', text)
-  const again = caps.map(([service, cap]) => `${shellWord(service)} ${quoted(String(cap))}`).join(' ')
+  const again = caps.flatMap(([service, cap]) => [service, String(cap)])
   return warning('caps', {
     problem: 'no-mgr-caps',
     summary: `${entity} has ${text}`,
     explanation: 'Manager commands such as "ceph pg stat" and "ceph osd df" are denied.',
-    advice: ['To allow them, add mgr caps:', `  ceph auth caps ${shellWord(entity)} ${again} mgr 'allow r'`]
+    advice: ['To allow them, add mgr caps:', shell`  ceph auth caps ${entity} ${again} mgr 'allow r'`]
   })
 }

@@ -1,6 +1,7 @@
 import { AuthMethodRejectedError } from '@cephwire/auth'
+import { shell } from '@cephwire/internal'
 import { BannerError, PeerMismatchError } from '@cephwire/messenger'
-import { errorCode, failed, ok, reason, shellWord, skipped, warning } from './check.js'
+import { errorCode, failed, ok, reason, skipped, warning } from './check.js'
 import { monitorAt } from './probe.js'
 import { bastionAdvice, proxyErrorOf, unreachableThroughProxy } from './proxy.js'
 import type { Check, Problem } from './check.js'
@@ -50,9 +51,9 @@ export function dropsLargePackets({ timedOut, phase }: Probe): boolean {
 /** Describes why a reachable monitor did not establish a session. */
 export function sessionProblem(probe: Probe, name = 'ID'): Problem {
   const { error, timedOut, phase, target } = probe
-  const status = `  ceph daemon ${shellWord(`mon.${name}`)} mon_status`
+  const status = shell`  ceph daemon ${`mon.${name}`} mon_status`
   if (dropsLargePackets(probe)) {
-    const ping = (bytes: number): string => `  ping -M do -s ${bytes} ${target.addr.host}`
+    const ping = (bytes: number): string => shell`  ping -M do -s ${bytes} ${target.addr.host}`
     return {
       problem: 'large-packets-dropped',
       summary: 'small replies from the monitor arrive, but the first large one does not',
@@ -140,8 +141,8 @@ function systemCode(error: unknown): string | undefined {
 function problemOf(probe: Probe, name = 'ID'): Problem {
   const { error, timedOut, phase, target } = probe
   const summary = reason(error)
-  const listener = `  ss -ltnp 'sport = ${target.addr.port}'`
-  const onHost = [`  systemctl status ${shellWord(`ceph-mon@${name}`)}`, listener]
+  const listener = shell`  ss -ltnp 'sport = ${target.addr.port}'`
+  const onHost = [shell`  systemctl status ${`ceph-mon@${name}`}`, listener]
   const hasNoBanner = phase.startsWith('BANNER') && (timedOut || errorCode(error) === 'ERR_CEPH_MSGR_FAULT')
   if (probe.isProxied && (phase === 'CONNECTING' || hasNoBanner)) {
     return unreachableThroughProxy(probe, summary.replace(/^Cannot connect: /, ''))
@@ -232,7 +233,7 @@ function wrongVersionProblem({ error, target }: Probe): Problem | undefined {
 function notConnected({ error, timedOut, millis, target }: Probe, name: string, onHost: readonly string[]): Problem {
   const { host, port } = target.addr
   const code = systemCode(error)
-  const tries = [`  ping ${host}`, `  nc -vz ${host} ${port}`]
+  const tries = [shell`  ping ${host}`, shell`  nc -vz ${host} ${port}`]
   if (timedOut || code === 'ETIMEDOUT') {
     return {
       problem: 'timeout',
@@ -269,6 +270,6 @@ function notConnected({ error, timedOut, millis, target }: Probe, name: string, 
     problem: 'unreachable',
     summary,
     explanation: 'This host has no route to the address, or is not permitted to connect to it.',
-    advice: ['Check the route and the local firewall:', `  ip route get ${host}`, ...bastionAdvice]
+    advice: ['Check the route and the local firewall:', shell`  ip route get ${host}`, ...bastionAdvice]
   }
 }

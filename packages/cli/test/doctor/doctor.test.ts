@@ -255,6 +255,23 @@ describe('cephwire doctor', function () {
     expect(found.problems).to.deep.equal(['connection-mode: secure-needs-cephx', 'authentication: auth-method'])
   })
 
+  it('`cephwire doctor --ms-mode secure` opens no session in crc mode with a cluster that has auth disabled', async () => {
+    const open = await createTestCluster({ monitors: 1, auth: 'none' })
+    try {
+      const args = ['--no-config-file', '-m', /v2:[\d.:]+/.exec(open.monHost)![0], '--ms-mode', 'secure']
+      for (const [more, problem] of [
+        [['--auth-client-required', 'none'], 'secure-needs-cephx'],
+        [['-k', file('nowhere')], 'mode-rejected']
+      ] as const) {
+        const found = await diagnose([...args, ...more])
+        expect(problemOf(found, 'connection-mode').problem).to.equal(problem)
+        expect(found.checks.find(({ check }) => check === 'authentication')?.result).to.equal('skipped')
+      }
+    } finally {
+      await open.destroy()
+    }
+  })
+
   it('`cephwire doctor` fails when secure mode is requested and mon_host contains only msgr1 addresses', async () => {
     const found = await diagnose(withoutConf('-m', `${addr('a', 'v1')},${addr('b', 'v1')}`, '--ms-mode', 'secure'))
     expect(found.problems).to.deep.equal(['mon-host: mon-host-protocol'])

@@ -1,4 +1,5 @@
-import { chmodSync, mkdirSync } from 'node:fs'
+import { execSync } from 'node:child_process'
+import { chmodSync, mkdirSync, statSync } from 'node:fs'
 import { resolveConfig } from '@cephwire/mon-client'
 import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
@@ -44,6 +45,14 @@ describe('cephwire doctor: keyring', () => {
       explanation: 'Every user of this host can read the key and use it.',
       advice: ['Restrict its permissions:', `  chmod o= ${keyring}`]
     })
+  })
+
+  itWith('the commands that `cephwire doctor` suggests quote a path and a name', ['POSIX'], async () => {
+    const keyring = mode(file("Ann's key", `[client.admin]\nkey = ${KEY}\n`), 0o644)
+    execSync((await runChecks({ keyring }))[1]!.advice![1]!)
+    expect(statSync(keyring).mode & 0o777).to.equal(0o640)
+    const [check] = await runChecks({ keyring, name: 'client.a;b' })
+    expect(check!.advice).to.include("  ceph auth get 'client.a;b' -o 'ceph.client.a;b.keyring'")
   })
 
   it('`cephwire doctor` skips the keyring check when auth_client_required is none', async () => {

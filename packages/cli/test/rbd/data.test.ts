@@ -53,14 +53,14 @@ describe('cephwire rbd import, import-diff, merge-diff and copy', () => {
   it('an import that cannot remove its incomplete image says so, and how to remove it', async () => {
     const failing = ['rbd.set_size', 'rbd.trash_add'].map(name => [name, cluster.objectClasses.get(name)!] as const)
     for (const [name] of failing) cluster.objectClasses.set(name, () => expect.fail('injected'))
-    const { code, stderr } = await rbd('import --no-progress - left', 'data')
+    const { code, stderr } = await rbd('import --no-progress - left;over', 'data')
     for (const [name, method] of failing) cluster.objectClasses.set(name, method)
     expect([code, stderr]).to.deep.equal([
       5,
-      'cephwire: The incomplete image may be left: remove it with rbd snap purge rbd/left and rbd rm rbd/left\n' +
+      "cephwire: The incomplete image may be left: remove it with rbd snap purge 'rbd/left;over' and rbd rm 'rbd/left;over'\n" +
         'rbd: import failed: (5) Input/output error\n'
     ])
-    await succeed('rm --no-progress left')
+    await succeed('rm --no-progress left;over')
   })
 
   it('`rbd import-diff` applies the output of `rbd merge-diff`', async () => {

@@ -1,6 +1,7 @@
 /*
   Removal of an image that is in the directory, by way of the trash          src/librbd/api/Image.cc
 */
+import { shell } from '@cephwire/internal'
 import { TrashSource, TrashState } from '../cls/lifecycle.js'
 import * as cls from '../cls/rbd.js'
 import { findId, listedId, lookUp, notFoundError, removeIdObject } from '../core/directory.js'
@@ -96,7 +97,7 @@ export function removeImageById(
       await operation?.refresh()
       if (operation !== undefined && !(await prepareRemoval(operation, detachChild))) throw hasClonesError(image)
     } catch (error) {
-      const leftover = `The image is left in the trash: finish the removal with rbd rm ${formatSpec(image.pool.name, image.pool.namespace, image.name)}`
+      const leftover = shell`The image is left in the trash: finish the removal with rbd rm ${formatSpec(image.pool.name, image.pool.namespace, image.name)}`
       return throwAfterCleanup(error, trash.restoreEntry(image, entry, options), leftover)
     }
     await deleteImage(image, operation, detachChild, bulk, objects)

@@ -2,6 +2,7 @@
   Operations on existing snapshots           src/librbd/operation/SnapshotUnprotectRequest.cc, SnapshotRenameRequest.cc,
                                              src/librbd/api/Snapshot.cc
 */
+import { shell } from '@cephwire/internal'
 import { isErrno } from '@cephwire/rados'
 import { ignoreErrno } from '@cephwire/rados/internal'
 import * as lifecycle from '../cls/lifecycle.js'
@@ -42,7 +43,7 @@ export function unprotectSnapshot(given: OpenImage, snapshot: SnapshotRef, optio
       if (count > 0)
         throw imageError('EBUSY', pool, oid, `Snapshot ${name} has ${count} format 1 clone${count === 1 ? '' : 's'}`)
     } catch (error) {
-      const leftover = `The snapshot accepts no new clones until rbd snap unprotect ${image.spec}@${name} is run again`
+      const leftover = shell`The snapshot accepts no new clones until rbd snap unprotect ${`${image.spec}@${name}`} is run again`
       return throwAfterCleanup(error, set(Protection.Protected), leftover)
     }
     await set(Protection.Unprotected)
