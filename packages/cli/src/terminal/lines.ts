@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer'
 import { createInterface } from 'node:readline'
 import { UsageError } from '../errors.js'
 import { exitByHangUp } from './hang-up.js'
@@ -73,23 +74,29 @@ export class TerminalLines {
   }
 }
 
-/** Maximum length of an input line, in characters. */
-const MAX_LINE_LENGTH = 1024 * 1024
+/** Maximum length of an input line, in bytes. */
+const MAX_LINE_BYTES = 1024 * 1024
 
 /**
  * Yields the lines of an input stream, without their newlines.
- * @throws UsageError for a line longer than 1 MiB
+ * @throws UsageError for a line that is longer than 1 MiB, or is not UTF-8
  */
 export async function* linesOf(input: Input): AsyncGenerator<string> {
-  const decoder = new TextDecoder()
+  let number = 0
+  // Latin-1 keeps each byte. Lines are decoded one by one, so that the size of the chunks does not decide which of them are yielded.
   let partial = ''
   for await (const chunk of input) {
-    const lines = (partial + decoder.decode(chunk, { stream: true })).split('\n')
+    const lines = (partial + Buffer.from(chunk).toString('latin1')).split('\n')
     partial = lines.pop()!
-    if (partial.length > MAX_LINE_LENGTH)
-      throw new UsageError(`a line of the input is longer than ${MAX_LINE_LENGTH} characters`)
-    yield* lines
+    if (partial.length > MAX_LINE_BYTES)
+      throw new UsageError(`a line of the input is longer than ${MAX_LINE_BYTES} bytes`)
+    for (const line of lines) yield decodeLine(Buffer.from(line, 'latin1'), ++number)
   }
-  partial += decoder.decode()
-  if (partial !== '') yield partial
+  if (partial !== '') yield decodeLine(Buffer.from(partial, 'latin1'), number + 1)
+}
+
+function decodeLine(line: Buffer, number: number): string {
+  // UTF-16 without a byte order mark can be valid UTF-8, but has NUL bytes.
+  if (isUtf8(line) && !line.includes(0)) return new TextDecoder().decode(line)
+  throw new UsageError(`line ${number} of the input is not UTF-8 text: if it is Latin-1 or UTF-16, save it as UTF-8`)
 }

@@ -131,6 +131,25 @@ describe('linesOf()', () => {
     expect(lines).to.deep.equal(['a', 'bc', '', '€', 'end'])
   })
 
+  it('linesOf() drops a byte order mark, and keeps a U+FFFD that the input really has', async () => {
+    expect(await all(linesOf(chunks('\ufeffa\n\ufffd')))).to.deep.equal(['a', '\ufffd'])
+  })
+
+  for (const [encoding, bytes] of Object.entries({
+    'Latin-1': Buffer.from('osd pool create café\n', 'latin1'),
+    'UTF-16': Buffer.from('\ufeffstatus\r\n', 'utf16le'),
+    'UTF-16 without a byte order mark': Buffer.from('status\n', 'utf16le')
+  })) {
+    it(`linesOf() stops at a line in ${encoding}, with an error that names the line and the encodings`, async () => {
+      const lines = linesOf(chunks(Buffer.concat([Buffer.from('fsid\n'), bytes])))
+      expect((await lines.next()).value).to.equal('fsid')
+      expect(await lines.next().catch((error: unknown) => error)).to.include({
+        code: 'ERR_CEPH_CLI_USAGE',
+        message: 'line 2 of the input is not UTF-8 text: if it is Latin-1 or UTF-16, save it as UTF-8'
+      })
+    })
+  }
+
   it('linesOf() throws UsageError for a line longer than 1 MiB', async () => {
     const endless = chunks(...Array.from({ length: 17 }, () => 'x'.repeat(65_536)))
     const error = await all(linesOf(endless)).catch((error: unknown) => error)
