@@ -78,6 +78,13 @@ describe('cephwire mcp', function () {
     expect(named).to.deep.equal(words)
   })
 
+  it('the MCP tool `ceph` takes -s and --status for the command status', async () => {
+    for (const command of ['ceph -s', '--status']) {
+      const { text } = await assistant.call('ceph', { command, format: 'json' })
+      expect(JSON.parse(text)).to.include({ fsid: cluster.fsid })
+    }
+  })
+
   const refused = [
     'osd pool create x',
     'config-key get a',
