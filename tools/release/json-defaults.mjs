@@ -1,6 +1,6 @@
 /*
-  A command that has an entry in `KnownResults` defaults to the format `json`, except `osd safe-to-destroy`. A new entry is
-  therefore no mere addition: it changes what `text()` returns for that command.
+  A command that has an entry in `KnownResults` defaults to the format `json`. A new entry is therefore no mere addition: it
+  changes what `text()` returns for that command. The entries that it inherits from `OptInResults` have no default format.
 */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

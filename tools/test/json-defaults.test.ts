@@ -37,6 +37,10 @@ describe('the release check of the commands that default to JSON', () => {
     expect(problems(AUTH_LS, "    'auth ls': unknown;\n", { commands: 'minor' })).to.deep.equal([])
   })
 
+  it('a result type for a command without a default format needs no major release', () => {
+    expect(problems(/^ {4}'osd ok-to-stop': IfJson.*\n/m, '', { commands: 'minor' })).to.deep.equal([])
+  })
+
   it('the last line of a type that spans several lines is not taken for a command', () => {
     const former = "    'auth ls': C extends {\n        readonly x: 1;\n    } ? AuthList : unknown;\n"
     expect(problems(AUTH_LS, former, { commands: 'minor' })).to.deep.equal([])

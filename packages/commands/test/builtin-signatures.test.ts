@@ -72,4 +72,8 @@ describe('matchBuiltinSignature()', () => {
     expect(prepareMgrCommand({ ...command, format: 'json' })).to.include({ format: 'json' })
     expect(prepareMgrCommand({ prefix: 'osd df' })).to.include({ format: 'json' })
   })
+
+  it('a command whose result type is opt-in keeps its plain output', () => {
+    expect(prepareMgrCommand({ prefix: 'pg ls-by-osd', osd: 0 })).to.not.have.property('format')
+  })
 })

@@ -1,9 +1,18 @@
 /** Types of the JSON output of commands, and of its parts. `CommandResult<'status'>` selects one by its command. */
 export type { FsDump, FsInfo, FsNames, MdsInfo, MdsMap, MdsStat } from './filesystems.js'
 export type { Health, HealthCheck, HealthMute, HealthStatus } from './health.js'
-export type { AppliedNfsExport, CrashReport, CreatedNfsExport, NfsExport, RbdTask } from './modules.js'
+export type {
+  AppliedNfsExport,
+  BalancerStatus,
+  CrashReport,
+  CreatedNfsExport,
+  NfsExport,
+  PoolAutoscaleStatus,
+  RbdTask
+} from './modules.js'
 export type {
   Cipher,
+  ClusterLogEntry,
   MgrDump,
   MgrModule,
   MgrModuleOption,
@@ -20,8 +29,11 @@ export type {
   TimeSyncStatus
 } from './monitors.js'
 export type {
+  BlocklistEntry,
   CrushRule,
+  CrushTree,
   Latencies,
+  OkToStop,
   OsdDf,
   OsdDfNode,
   OsdDump,
@@ -52,8 +64,16 @@ export type {
   PoolSum,
   StoreStats
 } from './pgs.js'
-export type { OsdLoad, PoolActivity, PoolDetail, PoolSettings, ReadBalance } from './pools.js'
-export type { AuthEntry, AuthKey, AuthList, ConfigEntry } from './settings.js'
+export type {
+  OsdLoad,
+  PoolActivity,
+  PoolApplications,
+  PoolDetail,
+  PoolQuota,
+  PoolSettings,
+  ReadBalance
+} from './pools.js'
+export type { AuthEntry, AuthKey, AuthList, ConfigEntry, ConfigValue, RunningConfigEntry } from './settings.js'
 export type {
   Df,
   Features,

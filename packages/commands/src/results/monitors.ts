@@ -192,3 +192,18 @@ export interface MgrDump {
   last_failure_osd_epoch: number
   active_clients: { name: string; addrvec: Address[] }[]
 }
+
+/** Entry of the cluster log in the output of `ceph log last`. */
+export interface ClusterLogEntry {
+  /** Auth entity of the sender, such as `mon.a`. */
+  name: string
+  /** Messenger entity of the sender, such as `mon.0`. */
+  rank: string
+  addrs: AddressVector
+  stamp: string
+  seq: number
+  channel: string
+  /** Level in brackets, such as `[WRN]`. */
+  priority: string
+  message: string
+}

@@ -121,6 +121,12 @@ export interface OsdTree {
   stray: OsdTreeNode[]
 }
 
+/** JSON output of `ceph osd crush tree`. */
+export interface CrushTree {
+  nodes: TreeNode[]
+  stray: TreeNode[]
+}
+
 /** Bucket or OSD in the output of `ceph osd tree`. */
 export interface OsdTreeNode extends TreeNode {
   exists?: 0 | 1
@@ -246,3 +252,23 @@ export interface CrushRule {
   max_size?: number
   steps: { op: string; item?: number; item_name?: string; num?: number; type?: string }[]
 }
+
+/** JSON output of `ceph osd ok-to-stop`. Each list of PG ids is present only if it is not empty. */
+export interface OkToStop {
+  ok_to_stop: boolean
+  /** The OSDs that were named, and with `max` further ones that can be stopped with them. */
+  osds: number[]
+  num_ok_pgs: number
+  num_not_ok_pgs: number
+  unknown_pgs?: string[]
+  bad_no_pool_pgs?: string[]
+  bad_already_inactive?: string[]
+  bad_become_inactive?: string[]
+  ok_become_degraded?: string[]
+  ok_become_more_degraded?: string[]
+}
+
+/** Entry in the output of `ceph osd blocklist ls`: a client address such as `10.0.0.1:0/12`, or a range such as `10.1.0.0:0/16`. */
+export type BlocklistEntry =
+  | { addr: string; range?: never; until: string }
+  | { range: string; addr?: never; until: string }

@@ -129,3 +129,16 @@ export interface PoolSettings {
   pool_id: number
   [setting: string]: string | number | boolean | undefined
 }
+
+/** JSON output of `ceph osd pool get-quota`. A quota of 0 means none. */
+export interface PoolQuota {
+  pool_name: string
+  pool_id: number
+  quota_max_objects: number
+  current_num_objects: number
+  quota_max_bytes: number
+  current_num_bytes: number
+}
+
+/** Metadata of the applications of a pool, by application and key. */
+export type PoolApplications = Record<string, Record<string, string>>

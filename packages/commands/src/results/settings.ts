@@ -28,3 +28,24 @@ export interface ConfigEntry {
   can_update_at_runtime: boolean
   mask: string
 }
+
+/** Value of an option in the output of `ceph config get`. */
+export interface ConfigValue {
+  value: string
+  /** Config section from which the value comes, such as `global` or `osd`. */
+  section: string
+  mask: { location_type?: string; location_value?: string; device_class?: string }
+  can_update_at_runtime: boolean
+}
+
+/** Option of a running daemon in the output of `ceph config show`. */
+export interface RunningConfigEntry {
+  name: string
+  value: string
+  /** Origin of the value, such as `default`, `mon`, `file` or `override`. */
+  source: string
+  /** Values of sources with lower precedence. */
+  overrides?: { source: string; value: string }[]
+  /** `mon` if the daemon ignores the value in the configuration database. */
+  ignores?: string
+}

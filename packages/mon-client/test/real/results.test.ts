@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { connect, custom } from '@cephwire/mon-client'
+import { connect, custom, MonCommandError } from '@cephwire/mon-client'
 import { rejection } from '@cephwire/testing/async'
 import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
@@ -19,7 +19,10 @@ const calls: Readonly<Record<Exclude<keyof CommandResults, ModulePrefix>, readon
   'auth get-or-create': [{ entity: 'client.new', caps: ['mon', 'allow r'] }, { entity: 'client.new' }],
   'auth get-or-create-key': [{ entity: 'client.other' }],
   'auth ls': [{}],
+  'balancer status': [{}],
   'config dump': [{}],
+  'config get': [{ who: 'osd.0' }, { who: 'mgr' }],
+  'config show': [{ who: 'osd.0' }],
   'config-key dump': [{}],
   'config-key ls': [{}],
   df: [{}, { detail: 'detail' }],
@@ -28,6 +31,7 @@ const calls: Readonly<Record<Exclude<keyof CommandResults, ModulePrefix>, readon
   'fs get': [{ fs_name: 'home' }],
   'fs ls': [{}],
   health: [{}, { detail: 'detail' }],
+  'log last': [{}],
   'mds stat': [{}],
   'mgr dump': [{}],
   'mgr module ls': [{}],
@@ -36,8 +40,10 @@ const calls: Readonly<Record<Exclude<keyof CommandResults, ModulePrefix>, readon
   'mon dump': [{}],
   'mon metadata': [{}, { id: 'a' }],
   'mon stat': [{}],
+  'osd blocklist ls': [{}],
   'osd crush rule dump': [{}, { name: 'replicated_rule' }],
   'osd crush rule ls': [{}],
+  'osd crush tree': [{}, { shadow: '--show-shadow' }],
   'osd df': [{}, { output_method: 'tree' }],
   'osd dump': [{}],
   'osd erasure-code-profile get': [{ name: 'small' }],
@@ -46,11 +52,15 @@ const calls: Readonly<Record<Exclude<keyof CommandResults, ModulePrefix>, readon
   'osd ls': [{}],
   'osd lspools': [{}],
   'osd metadata': [{}, { id: 0 }],
+  'osd ok-to-stop': [{ ids: ['9'] }],
   'osd perf': [{}],
+  'osd pool application get': [{}, { pool: 'meta' }, { pool: 'meta', app: 'cephfs' }],
+  'osd pool autoscale-status': [{}],
   'osd pool get': [
     { pool: 'data', var: 'size' },
     { pool: 'data', var: 'all' }
   ],
+  'osd pool get-quota': [{ pool: 'data' }],
   'osd pool ls': [{}, { detail: 'detail' }],
   'osd pool stats': [{}],
   'osd safe-to-destroy': [{ ids: ['0'] }],
@@ -59,6 +69,9 @@ const calls: Readonly<Record<Exclude<keyof CommandResults, ModulePrefix>, readon
   'osd utilization': [{}],
   'pg dump': [{}, ...['summary', 'delta', 'pools', 'osds', 'pgs', 'pgs_brief'].map(part => ({ dumpcontents: [part] }))],
   'pg ls': [{}, { states: ['inconsistent'] }],
+  'pg ls-by-osd': [{ osd: 0 }],
+  'pg ls-by-pool': [{ poolstr: 'data' }],
+  'pg ls-by-primary': [{ osd: 0 }],
   'pg map': [{ pgid: '1.0' }],
   'pg stat': [{}],
   quorum_status: [{}],
@@ -152,6 +165,9 @@ for (const release of releasesUnderTest()) {
       await mon.command({ prefix: 'osd pg-upmap-items', pgid: '2.1', id: [0, 1] }).catch(() => undefined)
       await mon.command({ prefix: 'osd reweight', id: 0, weight: 1 })
       await mon.command({ prefix: 'config set', who: 'osd', name: 'osd_max_backfills', value: '2' })
+      await mon.command('config set osd/class:hdd osd_scrub_sleep 1')
+      await mon.command('config set osd/root:default osd_max_scrubs 2')
+      await mon.command('osd blocklist range add 10.1.0.0/16')
       await mon.command({ prefix: 'config-key set', key: 'app/x', val: 'y' })
       while (!(await settled())) await sleep(200)
     })
@@ -165,6 +181,15 @@ for (const release of releasesUnderTest()) {
       expect(await rejection(mon.command(command))).to.include({ code: 'EBUSY' })
       expect(await rejection(mon.mgrCommand(command))).to.include({ code: 'EBUSY' })
       expect((await mon.command({ ...command, format: 'json' })).json().safe_to_destroy).to.deep.equal([])
+    })
+
+    it('a refused osd ok-to-stop has its report in json() of the error', async () => {
+      const error = await rejection(mon.command({ prefix: 'osd ok-to-stop', ids: ['0'] }))
+      if (!(error instanceof MonCommandError)) throw error
+      expect(error.code).to.equal('EBUSY')
+      expect(error.json()).to.deep.include({ ok_to_stop: false, osds: [0] })
+      const type = "CommandResult<'osd ok-to-stop', { format: 'json' }>"
+      lines.push(`export const refusal: ${type} = ${JSON.stringify(error.json())}`)
     })
 
     it('the JSON replies of an empty, a healthy and an untidy cluster match the result types exactly', async () => {
@@ -181,12 +206,18 @@ for (const release of releasesUnderTest()) {
         await mon.command('osd pool set data read_ratio 70')
         await mon.command('mgr module force disable balancer --yes-i-really-mean-it')
       }
-      await record(mon, { ...calls, 'osd find': [{ id: 1 }], 'osd safe-to-destroy': [] })
+      await record(mon, { ...calls, 'osd find': [{ id: 1 }], 'osd ok-to-stop': [], 'osd safe-to-destroy': [] })
 
       await mon.command('fs fail home')
       await mon.command('osd out 0')
-      // These two commands have no output if PGs are unknown, or no OSD is in.
-      await record(mon, { ...calls, 'osd safe-to-destroy': [], 'osd utilization': [] })
+      // These commands fail or have no output if PGs are unknown, or no OSD is in.
+      await record(mon, {
+        ...calls,
+        'osd ok-to-stop': [],
+        'osd pool autoscale-status': [],
+        'osd safe-to-destroy': [],
+        'osd utilization': []
+      })
 
       const empty = await startCluster({ release, monitors: 1 })
       try {
