@@ -62,9 +62,14 @@ describe('The test cluster, as the tests of a user see it', () => {
     expect(await rejection(rados.createPool('second', { crushRule: 7 }))).to.include({ code: 'ENOENT' })
   })
 
-  it('blocklisting a range is refused', async () => {
-    const refusal = await rejection(rados.mon.command('osd blocklist range add 127.0.0.0/8'))
-    expect(refusal.message).to.include('does not support blocklisting address ranges')
+  it('the OSDs refuse the ops of a client only if it is in a blocklisted range', async () => {
+    const fenced = await rados.createPool('fenced').then(() => rados.openPool('fenced'))
+    await rados.mon.command('osd blocklist range add 10.0.0.0/8')
+    await fenced.writeFull('a', 'x')
+    await rados.mon.command('osd blocklist range add 127.0.0.0/8')
+    const refusal = await rejection(fenced.writeFull('a', 'y'))
+    await rados.mon.command('osd blocklist clear')
+    expect(refusal.message).to.include('blocklisted')
   })
 
   it('config-key dump shows text with a newline as text', async () => {

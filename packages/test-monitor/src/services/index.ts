@@ -13,6 +13,8 @@ import { requestService } from './requests.js'
 import { statusService } from './status.js'
 import { dfService } from './df.js'
 import { osdDfCommand } from './osd/osd-df.js'
+import { osdSafetyCommands } from './osd/osd-safety.js'
+import { pgListCommands } from './pg-list.js'
 import { pgStatCommand } from './pg-summary.js'
 import type { CommandInit } from '../command/command-table.js'
 import type { SubscriptionKind } from './mon-session.js'
@@ -41,7 +43,12 @@ const services: readonly Service[] = [
 export const builtinCommands: readonly CommandInit[] = services.flatMap(({ commands = [] }) => commands)
 
 /** Commands that are registered when the first manager of a cluster starts. */
-export const managerCommands: readonly CommandInit[] = [osdDfCommand, pgStatCommand]
+export const managerCommands: readonly CommandInit[] = [
+  osdDfCommand,
+  ...osdSafetyCommands,
+  pgStatCommand,
+  ...pgListCommands
+]
 
 /** The monitor's message handlers by message type. */
 export const messageHandlers: ReadonlyMap<number, MessageHandler> = new Map(

@@ -1,5 +1,5 @@
-import { formatEntityAddrvec } from '@cephwire/codec'
-import { OsdState, PoolFlag, poolFlagNames, PoolType } from '@cephwire/maps'
+import { decode, formatEntityAddrvec } from '@cephwire/codec'
+import { crushMapCodec, OsdState, osdStateNames, PoolFlag, poolFlagNames, PoolType } from '@cephwire/maps'
 import { readOptions, withDefaults } from '@cephwire/internal'
 import { words } from '../format.js'
 import type { Optional } from '@cephwire/codec'
@@ -87,7 +87,7 @@ const warnFlags = words(`
   nosnaptrim`)
 
 /**
- * Computes the health checks that monitors raise: down monitors and OSDs, osdmap flags, pools without replicas and pool
+ * Computes the health checks that monitors raise: down monitors and OSDs, osdmap and OSD flags, pools without replicas and pool
  * scrub flags.
  */
 export function derivedHealth({ monmap, quorum, osdmap }: HealthSources): ReadonlyMap<string, HealthCheck> {
@@ -95,6 +95,7 @@ export function derivedHealth({ monmap, quorum, osdmap }: HealthSources): Readon
     ['MON_DOWN', monDown(monmap, quorum)],
     ['OSD_DOWN', osdDown(osdmap.map)],
     ['OSDMAP_FLAGS', osdMapFlags(osdmap.flags)],
+    ['OSD_FLAGS', osdFlags(osdmap.map)],
     ['POOL_NO_REDUNDANCY', poolNoRedundancy(osdmap.map)],
     ['POOL_SCRUB_FLAGS', poolScrubFlags(osdmap.map)]
   ]
@@ -129,6 +130,28 @@ function osdDown({ osdState, osdWeight }: OsdMap): HealthCheck | undefined {
 function osdMapFlags(flags: ReadonlySet<string>): HealthCheck | undefined {
   const set = warnFlags.filter(flag => flags.has(flag)).join(',')
   return set === '' ? undefined : warning(`${set} flag(s) set`, set.length, [])
+}
+
+const GROUP_FLAGS = OsdState.NOUP | OsdState.NODOWN | OsdState.NOIN | OsdState.NOOUT
+
+/** Returns the OSD_FLAGS check, for the flags of `osd set-group`. */
+function osdFlags(map: OsdMap): HealthCheck | undefined {
+  const line = (subject: string, flags: number): string =>
+    `${subject} has flags ${osdStateNames(flags & GROUP_FLAGS)
+      .sort()
+      .join()}`
+  const detail = [...map.osdState].flatMap((state, osd) =>
+    (state & GROUP_FLAGS) === 0 ? [] : line(`osd.${osd}`, state)
+  )
+  if (map.crushNodeFlags.size + map.deviceClassFlags.size > 0) {
+    const { buckets, typeMap, nameMap, className } = decode(crushMapCodec, map.crush)
+    for (const [id, flags] of map.crushNodeFlags) {
+      detail.push(line(`${typeMap.get(buckets[-1 - id]?.type ?? 0)} ${nameMap.get(id)}`, flags))
+    }
+    for (const [id, flags] of map.deviceClassFlags) detail.push(line(`device class '${className.get(id)}'`, flags))
+  }
+  const summary = `${detail.length} OSDs or CRUSH {nodes, device-classes} have {NOUP,NODOWN,NOIN,NOOUT} flags set`
+  return detail.length === 0 ? undefined : warning(summary, detail.length, detail)
 }
 
 function poolNoRedundancy({ pools, poolNames }: OsdMap): HealthCheck | undefined {

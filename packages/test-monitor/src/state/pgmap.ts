@@ -3,9 +3,11 @@
 
   They are computed on demand from the osdmap and the object store. All OSDs share that store, so recovery is instantaneous.
 */
-import { osdMapObjectToPg, osdMapPgToOsds, OsdState, PgState, PoolType } from '@cephwire/maps'
+import { formatPgId } from '@cephwire/codec'
+import { CRUSH_ITEM_NONE, osdMapObjectToPg, osdMapPgToOsds, OsdState, PgState, PoolType } from '@cephwire/maps'
 import { noIo } from './io-counters.js'
-import type { OsdMap, PgPool } from '@cephwire/maps'
+import type { PgId } from '@cephwire/codec'
+import type { OsdMap, PgOsds, PgPool } from '@cephwire/maps'
 import type { IoCounters, IoStats } from './io-counters.js'
 import type { ObjectContent, ObjectStore } from './object-store.js'
 
@@ -48,13 +50,25 @@ export interface PoolStats extends Readonly<ObjectStats> {
   readonly io: IoStats
 }
 
+export interface PgStats extends Readonly<ObjectStats>, PgOsds {
+  readonly pgid: string
+  readonly pool: PgPool
+  /** Bit mask of `PgState`. 0 means `unknown`. */
+  readonly state: bigint
+  /** Number of missing object replicas. */
+  readonly degraded: number
+  /** Number of object replicas on OSDs outside the up set. */
+  readonly misplaced: number
+}
+
 export interface PgMap {
+  readonly pgs: readonly PgStats[]
   readonly pools: readonly PoolStats[]
   readonly pgCount: number
   /** Number of PGs by state bit mask (`PgState`). The mask 0 means `unknown`. */
   readonly pgsByState: ReadonlyMap<bigint, number>
-  /** Usage of each OSD that is in, by ID. `pgs` is the number of PGs whose acting set includes the OSD. */
-  readonly osds: ReadonlyMap<number, OsdUsage & { readonly pgs: number }>
+  /** Usage of each OSD that is in, by ID. */
+  readonly osds: ReadonlyMap<number, OsdUsage>
   readonly usage: OsdUsage
   readonly objects: number
   /** Client I/O per second. */
@@ -71,6 +85,7 @@ export function sumUsage(osds: readonly OsdUsage[]): OsdUsage {
 
 /** The statistics of a cluster without an active manager. */
 export const emptyPgMap: PgMap = {
+  pgs: [],
   pools: [],
   pgCount: 0,
   pgsByState: new Map(),
@@ -81,25 +96,22 @@ export const emptyPgMap: PgMap = {
 }
 
 export function computePgMap(map: OsdMap, store: ObjectStore, io: IoCounters): PgMap {
-  const loads = new Map(inOsds(map).map(osd => [osd, { data: 0, omap: 0, pgs: 0 }]))
+  const loads = new Map(inOsds(map).map(osd => [osd, { data: 0, omap: 0 }]))
   const pgsByState = new Map<bigint, number>()
+  const pgsByPool: PgStats[][] = []
   const pools = Array.from(map.pools, ([id, pool]) => {
-    const pgs = statsByPg(map, id, pool, store)
+    const pgs = statsByPg(map, id, pool, store).map((stats, seed) => pgStatsOf(map, { pool: id, seed }, pool, stats))
+    pgsByPool.push(pgs)
     const dataChunks = pool.type === PoolType.Erasure ? Math.max(1, pool.stripeWidth / BLOCK_BYTES) : 1
-    let degraded = 0
-    for (const [seed, { objects, allocated, omapBytes }] of pgs.entries()) {
-      const { raw, acting } = loads.size === 0 ? UNMAPPED : osdMapPgToOsds(map, { pool: id, seed })
+    for (const { raw, state, allocated, omapBytes } of pgs) {
       // An OSD that is down keeps its data until it is marked out.
       for (const load of raw.flatMap(osd => loads.get(osd) ?? [])) {
         load.data += Math.ceil(allocated / dataChunks)
         load.omap += omapBytes
       }
-      const replicas = acting.flatMap(osd => loads.get(osd) ?? [])
-      for (const load of replicas) load.pgs++
-      degraded += objects * Math.max(0, pool.size - replicas.length)
-      const state = pgStateOf(pool, replicas.length, objects)
       pgsByState.set(state, (pgsByState.get(state) ?? 0) + 1)
     }
+    const degraded = sumOf(pgs, pg => pg.degraded)
     const name = map.poolNames.get(id) ?? ''
     return { id, name, pool, ...sumStats(pgs), rawUsedRate: pool.size / dataChunks, degraded, io: io.totalOf(id) }
   })
@@ -112,6 +124,7 @@ export function computePgMap(map: OsdMap, store: ObjectStore, io: IoCounters): P
   )
   const availRaw = availableRawBytes([...osds.values()], map.fullRatio)
   return {
+    pgs: pgsByPool.flat(),
     pools: pools.map(pool => ({ ...pool, availRaw })),
     pgCount: sumOf(pools, ({ pool }) => pool.pgNum),
     pgsByState,
@@ -122,7 +135,24 @@ export function computePgMap(map: OsdMap, store: ObjectStore, io: IoCounters): P
   }
 }
 
-const UNMAPPED: Readonly<Record<'raw' | 'acting', readonly number[]>> = { raw: [], acting: [] }
+const UNMAPPED: PgOsds = { raw: [], up: [], upPrimary: -1, acting: [], actingPrimary: -1 }
+
+/** Returns the OSDs of an up or acting set without the gaps of an erasure-coded PG. */
+export const presentOsds = (osds: readonly number[]): number[] => osds.filter(osd => osd !== CRUSH_ITEM_NONE)
+
+function pgStatsOf(map: OsdMap, pg: PgId, pool: PgPool, stats: ObjectStats): PgStats {
+  const osds = map.maxOsd === 0 ? UNMAPPED : osdMapPgToOsds(map, pg)
+  const replicas = presentOsds(osds.acting)
+  return {
+    ...stats,
+    ...osds,
+    pgid: formatPgId(pg),
+    pool,
+    state: pgStateOf(pool, osds, stats.objects),
+    degraded: stats.objects * Math.max(0, pool.size - replicas.length),
+    misplaced: stats.objects * replicas.filter(osd => !osds.up.includes(osd)).length
+  }
+}
 
 const inOsds = ({ osdState, osdWeight }: OsdMap): number[] =>
   [...osdState].flatMap((state, osd) => ((state & OsdState.EXISTS) !== 0 && osdWeight.at(osd) !== 0 ? [osd] : []))
@@ -134,11 +164,14 @@ function availableRawBytes(osds: readonly OsdUsage[], fullRatio: number): number
   return Math.floor(Math.max(0, usable) * osds.length)
 }
 
-function pgStateOf({ size, minSize }: PgPool, replicas: number, objects: number): bigint {
+function pgStateOf({ size, minSize }: PgPool, { up, acting }: PgOsds, objects: number): bigint {
+  const replicas = presentOsds(acting).length
   if (replicas === 0) return 0n
-  if (replicas >= size) return PgState.ACTIVE | PgState.CLEAN
+  const needsBackfill = presentOsds(up).some(osd => !acting.includes(osd))
+  const moving = (up.join() === acting.join() ? 0n : PgState.REMAPPED) | (needsBackfill ? PgState.BACKFILL_WAIT : 0n)
+  if (replicas >= size) return PgState.ACTIVE | moving | (needsBackfill ? 0n : PgState.CLEAN)
   const degraded = objects > 0 ? PgState.DEGRADED : 0n
-  return PgState.UNDERSIZED | degraded | (replicas >= minSize ? PgState.ACTIVE : PgState.PEERED)
+  return PgState.UNDERSIZED | degraded | moving | (replicas >= minSize ? PgState.ACTIVE : PgState.PEERED)
 }
 
 /** Returns the counters of each PG of a pool, by seed. */

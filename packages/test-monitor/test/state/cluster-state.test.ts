@@ -26,7 +26,7 @@ describe('ClusterState', () => {
     state.log.append('hello')
     stop()
     state.osdmap.bump()
-    expect(all).to.deep.equal(['osdmap', 'config-key', 'config', 'auth', 'log', 'osdmap'])
+    expect(all).to.deep.equal(['osdmap', 'config-key', 'config-key', 'config', 'auth', 'log', 'osdmap'])
     expect(epochs).to.equal(1)
   })
 

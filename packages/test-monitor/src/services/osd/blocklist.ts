@@ -1,24 +1,41 @@
+import { isIPv6 } from 'node:net'
 import { CodecError, Errno, formatEntityAddr, formatUtime, parseEntityAddr, utimeFromMillis } from '@cephwire/codec'
 import { CommandFlag, commandsOf } from '../../command/command-table.js'
 import { fail } from '../../errors.js'
 import { formatJson } from '../../format.js'
+import type { EntityAddr } from '@cephwire/codec'
 import type { CommandContext, CommandHandler, CommandInit, CommandResult } from '../../command/command-table.js'
 import type { Service } from '../service.js'
 
 /** Default duration of a blocklist entry (`mon_osd_blocklist_default_expire`). */
 const DEFAULT_EXPIRE_SECONDS = 3600
 
-/**
- * Normalizes a client address to its protocol-independent form, such as `1.2.3.4:0/123`.
- * @throws CommandError EINVAL if the address is invalid
- */
-function parseClientAddr(text: string): string {
+/** @throws CommandError EINVAL if the address is invalid */
+function parseAddr(text: string): EntityAddr {
   try {
-    return formatEntityAddr({ ...parseEntityAddr(text), type: 'any' })
+    return parseEntityAddr(text)
   } catch (error) {
     if (error instanceof CodecError) throw fail(Errno.EINVAL, `unable to parse address ${text}`)
     throw error
   }
+}
+
+/** Normalizes a client address to its protocol-independent form, such as `1.2.3.4:0/123`, or a range to `cidr:1.2.0.0:0/16`. */
+function entryOf({ args }: CommandContext): string {
+  const range = args.string('range', undefined)
+  if (range !== undefined && range !== 'range')
+    throw fail(Errno.EINVAL, 'Did you mean to specify "osd blocklist range"?')
+  const addr = parseAddr(args.string('addr'))
+  if (range === undefined) return formatEntityAddr({ ...addr, type: 'any' })
+  // The nonce of a range is the length of its prefix.
+  if (addr.port !== 0 || addr.nonce === 0) {
+    throw fail(
+      Errno.EINVAL,
+      `You specified a range command, but ${formatEntityAddr({ ...addr, type: 'msgr2' })} does not parse as a CIDR range`
+    )
+  }
+  if (addr.nonce > (isIPv6(addr.host) ? 128 : 32)) throw fail(Errno.EINVAL, 'Too many bits in range for that protocol!')
+  return formatEntityAddr({ ...addr, type: 'cidr' })
 }
 
 function add({ cluster, args }: CommandContext, addr: string): CommandResult {
@@ -35,10 +52,7 @@ function add({ cluster, args }: CommandContext, addr: string): CommandResult {
 const change =
   (op: string): CommandHandler =>
   context => {
-    if (context.args.has('range')) {
-      throw fail(Errno.ENOTSUP, 'the test monitor does not support blocklisting address ranges')
-    }
-    const addr = parseClientAddr(context.args.string('addr'))
+    const addr = entryOf(context)
     if (context.args.string(op) === 'add') return add(context, addr)
     const removed = context.cluster.osdmap.blocklistRemove(addr)
     return { status: removed ? `un-blocklisting ${addr}` : `${addr} isn't blocklisted` }
@@ -50,12 +64,15 @@ const change =
  */
 const list: CommandHandler = ({ cluster, json, format }) => {
   const entries = [...cluster.osdmap.blocklist].map(([addr, time]) => ({ addr, until: formatUtime(time) }))
+  const addrs = entries.filter(({ addr }) => !addr.startsWith('cidr:'))
+  const ranges = entries.filter(entry => !addrs.includes(entry))
+  const rangesJson = ranges.map(({ addr, until }) => ({ range: addr.slice('cidr:'.length), until }))
   const pretty = format === 'json-pretty'
   return {
     status: `listed ${entries.length} entries`,
     output: json
-      ? formatJson(entries, { pretty }) + formatJson([], { pretty })
-      : entries.map(({ addr, until }) => `${addr} ${until}\n`).join('')
+      ? formatJson(addrs, { pretty }) + formatJson(rangesJson, { pretty })
+      : [...addrs, ...ranges].map(({ addr, until }) => `${addr} ${until}\n`).join('')
   }
 }
 

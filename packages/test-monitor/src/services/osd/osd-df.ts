@@ -135,7 +135,13 @@ const osdDf: CommandHandler = context => {
       const usage = usageOf(subtreeOf(node))
       const utilization = utilizationOf(usage)
       const variance = total.used === 0 ? 1 : utilization / utilizationOf(total)
-      return { node, usage, utilization, variance, pgs: pgmap.osds.get(node.id)?.pgs ?? 0 }
+      return {
+        node,
+        usage,
+        utilization,
+        variance,
+        pgs: pgmap.pgs.filter(({ acting }) => acting.includes(node.id)).length
+      }
     })
   const summary = summarize(rows, total)
   if (!context.json) return { output: formatOsdDf(rows, summary, { isTree }) }

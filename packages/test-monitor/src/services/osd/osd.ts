@@ -1,8 +1,6 @@
-import { CephFeature, decode, encode, Errno, haveFeature } from '@cephwire/codec'
+import { CephFeature, encode, Errno, haveFeature } from '@cephwire/codec'
 import {
   createOsdMapIncremental,
-  crushMapCodec,
-  crushMapToJson,
   formatOsdMap,
   OsdMapFlag,
   osdMapFlagNames,
@@ -14,9 +12,12 @@ import { parseCephRelease } from '@cephwire/maps/internal'
 import { MMonGetOSDMap, MOSDMap } from '@cephwire/messages'
 import { commandsOf } from '../../command/command-table.js'
 import { fail } from '../../errors.js'
-import { asJson, formatJson, formatTimespan, jsonLine } from '../../format.js'
+import { asJson, formatTimespan, jsonLine } from '../../format.js'
 import { PACIFIC } from '../../state/initial-maps.js'
 import { buildMaps, MAX_MAPS } from './map-message.js'
+import { crushRuleCommands } from './crush-rules.js'
+import { osdsWith } from './osd-ids.js'
+import { osdStateCommands } from './osd-states.js'
 import { osdTree } from './osd-tree.js'
 import { placementCommands } from './placement.js'
 import { EPOCH, noMap, onMessage } from '../service.js'
@@ -39,10 +40,6 @@ function requestedMap({ cluster: { osdmap }, args }: CommandContext): OsdMap {
   return osdmap.at(epoch) ?? noMap(epoch)
 }
 
-/** Returns the IDs of the OSDs whose state has all the given bits set. */
-const osdsWith = ({ osdState }: OsdMap, bits: number): number[] =>
-  [...osdState].flatMap((state, osd) => ((state & bits) === bits ? [osd] : []))
-
 /** Returns the JSON of `ceph osd dump`. */
 export const osdDumpJson = (map: OsdMap): JsonValue => asJson(osdMapToJson(map, { release: PACIFIC }))
 
@@ -61,19 +58,6 @@ const list: CommandHandler = context => {
 const getMap: CommandHandler = context => {
   const { epoch } = requestedMap(context)
   return { status: `got osdmap epoch ${epoch}`, output: context.cluster.osdmap.full(epoch, context.caller.features) }
-}
-
-const listRules: CommandHandler = ({ cluster: { osdmap }, json }) => {
-  const names = [...decode(crushMapCodec, osdmap.map.crush).ruleNameMap.values()]
-  return { output: json ? names : names.map(name => `${name}\n`).join('') }
-}
-
-const dumpRules: CommandHandler = ({ cluster: { osdmap }, args, format }) => {
-  const { rules } = crushMapToJson(decode(crushMapCodec, osdmap.map.crush))
-  const name = args.string('name', '')
-  const dumped = name === '' ? rules : rules.find(rule => rule.rule_name === name)
-  if (dumped === undefined) throw fail(Errno.ENOENT, `unknown crush rule '${name}'`)
-  return { output: `${formatJson(asJson(dumped), { pretty: format !== 'json' })}\n` }
 }
 
 /** CEPH_OSDMAP_SEMIHIDDEN_FLAGS: flags that are always set since Pacific, and that summaries omit. */
@@ -219,12 +203,8 @@ export const osdService: Service = {
       output: versionCounts(cluster, countOsds(cluster.osdmap.map).up)
     })),
     ...placementCommands,
-    read('osd crush rule ls', 'list CRUSH rules', listRules),
-    read(
-      'osd crush rule dump name=name,type=CephString,goodchars=[A-Za-z0-9-_.],req=false',
-      'show one CRUSH rule, or all',
-      dumpRules
-    ),
+    ...crushRuleCommands,
+    ...osdStateCommands,
     read('osd stat', 'show a summary of the OSDs', ({ cluster, json }) => ({
       output: json
         ? osdSummary(cluster.osdmap.map)

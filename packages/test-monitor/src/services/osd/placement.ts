@@ -1,7 +1,12 @@
-import { decode, Errno, formatPgId, parsePgId } from '@cephwire/codec'
-import { crushMapCodec, osdMapPgToOsds } from '@cephwire/maps'
+import { encode, Errno, formatPgId, parsePgId } from '@cephwire/codec'
+import { crushMapCodec, osdMapPgToOsds, osdMapToJson, OsdState } from '@cephwire/maps'
 import { commandsOf } from '../../command/command-table.js'
 import { fail } from '../../errors.js'
+import { asJson } from '../../format.js'
+import { ancestorsOf, withDeviceClass } from '../../state/crush-osds.js'
+import { HOSTNAME } from '../daemons.js'
+import { crushOf } from './crush-rules.js'
+import { ascending, hasState, parseOsdId, parseOsdIds } from './osd-ids.js'
 import type { CommandHandler, CommandInit } from '../../command/command-table.js'
 
 const mapPg: CommandHandler = ({ cluster: { osdmap }, args, json }) => {
@@ -17,25 +22,63 @@ const mapPg: CommandHandler = ({ cluster: { osdmap }, args, json }) => {
 }
 
 const getDeviceClass: CommandHandler = ({ cluster: { osdmap }, args, json }) => {
-  const { classMap, className } = decode(crushMapCodec, osdmap.map.crush)
+  const { classMap, className } = crushOf(osdmap)
   const osds = args.strings('ids').map(id => {
-    const [, osd] = /^(?:osd\.)?(\d+)$/.exec(id) ?? []
+    const osd = parseOsdId(id)
     if (osd === undefined) throw fail(Errno.EINVAL, `unable to parse osd id:'${id}'`)
-    return Number(osd)
+    return osd
   })
-  const rows = [...new Set(osds)]
-    .sort((a, b) => a - b)
-    .map(osd => ({ osd, device_class: className.get(classMap.get(osd) ?? -1) ?? '' }))
+  const rows = ascending(osds).map(osd => ({ osd, device_class: className.get(classMap.get(osd) ?? -1) ?? '' }))
   if (json) return { output: rows }
   return { output: rows.map(row => `${rows.length > 1 ? `osd.${row.osd} ` : ''}${row.device_class}`).join('\n') }
 }
 
-/** The commands that look up where CRUSH places data. */
+const setDeviceClass: CommandHandler = ({ cluster: { osdmap }, args }) => {
+  const crush = crushOf(osdmap)
+  const name = args.string('class')
+  const notes: string[] = []
+  const changed = parseOsdIds(osdmap.map, args.strings('ids')).filter(osd => {
+    const present = crush.className.get(crush.classMap.get(osd) ?? -1)
+    if (!hasState(osdmap.map, osd, OsdState.EXISTS)) notes.push(`osd.${osd} does not exist. `)
+    else if (present === undefined) return true
+    else if (present === name) {
+      const item = `item id ${osd} name 'osd.${osd}' device_class '${name}'`
+      notes.push(`osd.${osd} already set to class ${name}. set-device-class ${item}: no change. `)
+    } else {
+      const refusal = `osd.${osd} has already bound to class '${present}', can not reset class to '${name}'`
+      throw fail(Errno.EBUSY, `${refusal}; use 'ceph osd crush rm-device-class <id>' to remove old class first`)
+    }
+    return false
+  })
+  if (changed.length > 0) osdmap.change({ crush: encode(crushMapCodec, withDeviceClass(crush, changed, name)) })
+  return { status: `${notes.join('')}set osd(s) ${changed.join()} to class '${name}'` }
+}
+
+const find: CommandHandler = ({ cluster: { osdmap }, args }) => {
+  const osd = args.number('id')
+  const info = osdMapToJson(osdmap.map).osds.find(info => info.osd === osd)
+  if (info === undefined) throw fail(Errno.ENOENT, `osd.${osd} does not exist`)
+  const crush = crushOf(osdmap)
+  const ancestors = ancestorsOf(crush, osd).map(
+    ({ id, type }) => [crush.typeMap.get(type)!, crush.nameMap.get(id)] as const
+  )
+  const location = Object.fromEntries(ancestors.sort(([a], [b]) => (a < b ? -1 : 1)))
+  const host = location['host'] ?? HOSTNAME
+  return { output: asJson({ osd, addrs: info.public_addrs, osd_fsid: info.uuid, host, crush_location: location }) }
+}
+
+/** The commands that look up where CRUSH places data, and that set device classes. */
 export const placementCommands: readonly CommandInit[] = [
   commandsOf('pg', 'r')('pg map name=pgid,type=CephPgid', 'show the OSDs of a PG', mapPg),
   commandsOf('osd', 'r')(
     'osd crush get-device-class name=ids,type=CephString,n=N',
     'show the device classes of OSDs',
     getDeviceClass
-  )
+  ),
+  commandsOf('osd', 'rw')(
+    'osd crush set-device-class name=class,type=CephString name=ids,type=CephString,n=N',
+    'set the device class of OSDs',
+    setDeviceClass
+  ),
+  commandsOf('osd', 'r')('osd find name=id,type=CephOsdName', 'show the address and CRUSH location of an OSD', find)
 ]
