@@ -104,6 +104,7 @@ export const guarantees = {
     ])
   ],
   release: [of('tools', ['release/rehearsal/release.test.ts']), of('tools', ['reliability/build-cache.test.ts'])],
+  'git-install': [of('tools', ['release/rehearsal/git-install.test.ts'])],
   layers: [of('tools', ['reliability/boundaries.test.ts'])],
   'image-model': [of('rbd', ['test/model/model.test.ts', 'test/real/model.test.ts', 'test/real/competing/*.test.ts'])],
   'image-mutants': [of('tools', ['reliability/image-mutants.test.ts'])],
