@@ -61,8 +61,9 @@ for (const release of releasesUnderTest()) {
     after(() => cluster.stop())
 
     it('every example program in docs/recipes.md has a test', () => {
-      // lost-quorum.test.ts runs the health endpoint and the webhook program, and cephfs/recipes.test.ts the provisioner.
-      expect(programsOf(read('docs/recipes.md'))).to.have.length(3)
+      // lost-quorum.test.ts runs the health endpoint and the webhook program, cephfs/recipes.test.ts the provisioner, and
+      // operator.test.ts the reconciler with its tests.
+      expect(programsOf(read('docs/recipes.md'))).to.have.length(5)
     })
 
     for (const [document, text, prints] of programs) {
