@@ -26,7 +26,11 @@ export interface ConfigEntry {
   value: string
   level: string
   can_update_at_runtime: boolean
+  /** Restriction such as `host:a` or `class:ssd`, or an empty string. The following fields are its parts. */
   mask: string
+  location_type?: string
+  location_value?: string
+  device_class?: string
 }
 
 /** Value of an option in the output of `ceph config get`. */
