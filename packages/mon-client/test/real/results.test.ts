@@ -206,18 +206,14 @@ for (const release of releasesUnderTest()) {
         await mon.command('osd pool set data read_ratio 70')
         await mon.command('mgr module force disable balancer --yes-i-really-mean-it')
       }
-      await record(mon, { ...calls, 'osd find': [{ id: 1 }], 'osd ok-to-stop': [], 'osd safe-to-destroy': [] })
+      // These commands need their module, or the state of every PG.
+      const untidy = { ...calls, 'balancer status': [], 'osd ok-to-stop': [], 'osd safe-to-destroy': [] }
+      await record(mon, { ...untidy, 'osd find': [{ id: 1 }] })
 
       await mon.command('fs fail home')
       await mon.command('osd out 0')
-      // These commands fail or have no output if PGs are unknown, or no OSD is in.
-      await record(mon, {
-        ...calls,
-        'osd ok-to-stop': [],
-        'osd pool autoscale-status': [],
-        'osd safe-to-destroy': [],
-        'osd utilization': []
-      })
+      // These two commands have no output if no OSD is in.
+      await record(mon, { ...untidy, 'osd pool autoscale-status': [], 'osd utilization': [] })
 
       const empty = await startCluster({ release, monitors: 1 })
       try {

@@ -16,15 +16,7 @@ export type ModulePrefix = Extract<
 >
 
 /** On Pacific, `nfs` works only with an orchestrator. */
-export const MODULES: readonly string[] = [
-  'balancer',
-  'crash',
-  'nfs',
-  'pg_autoscaler',
-  'rbd_support',
-  'test_orchestrator',
-  'volumes'
-]
+export const MODULES: readonly string[] = ['crash', 'nfs', 'rbd_support', 'test_orchestrator', 'volumes']
 
 /** A clone waits for the ticks of the MDS. The admin socket's command `assert` crashes a daemon. */
 export const SETTINGS = { mds_tick_interval: '0.25', debug_asok_assert_abort: 'true' }
