@@ -6,6 +6,12 @@ import { defaultReaderLimits } from '../src/limits.js'
 const reader = (hex: string): Reader => new Reader(fromHex(hex))
 
 describe('Reader', () => {
+  it('Reader reads the bytes of a DataView, and throws a TypeError for an ArrayBuffer or a string', () => {
+    const { buffer } = fromHex('ff 01 02 03 04')
+    expect(new Reader(new DataView(buffer, 1) as never).u32()).to.equal(0x04030201)
+    for (const input of [buffer, '01020304']) expect(() => new Reader(input as never)).to.throw(TypeError, 'Uint8Array')
+  })
+
   describe('scalars', () => {
     it('Reader decodes little-endian scalars of every width', () => {
       expect(reader('ff').u8()).to.equal(0xff)
