@@ -33,8 +33,13 @@ describe('stringifyJson()', () => {
   })
 
   it('stringifyJson() keeps a string of digits beside a bigint a string, and keeps the key __proto__', () => {
-    const value = { a: `bigint:${MAX}`, b: -MAX, ['__proto__']: MAX }
-    expect(stringifyJson(value)).to.equal(`{"a":"bigint:${MAX}","b":-${MAX},"__proto__":${MAX}}`)
+    const value = { a: `bigint0:${MAX}`, b: -MAX, ['__proto__']: MAX }
+    expect(stringifyJson(value)).to.equal(`{"a":"bigint0:${MAX}","b":-${MAX},"__proto__":${MAX}}`)
+  })
+
+  it('stringifyJson() keeps many strings, short and long, that look like its marks for a bigint', () => {
+    const texts = Array.from({ length: 14 }, (_, i) => [`${'bigint:'.repeat(2 ** i)}1`, `"bigint${i}:1`]).flat()
+    expect(stringifyJson([texts, MAX])).to.equal(`[${JSON.stringify(texts)},${MAX}]`)
   })
 
   it('stringifyJson() serializes the contents of a Map and a Set', () => {
