@@ -1,6 +1,7 @@
 import { PassThrough } from 'node:stream'
 import { run } from '@cephwire/cli'
 import { CommandFlag, createTestCluster } from '@cephwire/test-monitor'
+import { until } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { MAX_RESULT_LENGTH } from '../../src/mcp/tool-result.js'
 import { MAX_CALLS_IN_FLIGHT } from '../../src/mcp/tools.js'
@@ -59,6 +60,23 @@ describe('cephwire mcp', function () {
       .and.include('quorum a,b,c')
       .and.include('no daemons active')
     expect(text).not.to.match(/q quit|\n{5}|\n$/)
+  })
+
+  it('the MCP tool `cluster_state` does not wait for reports while it has stale ones', async () => {
+    const lost = await createTestCluster({ monitors: 1 })
+    const own = await Assistant.start(['-c', await lost.writeConf(path('lost'))])
+    try {
+      await until('a ping has a reply', async () => /leader +\d/.test((await own.call('cluster_state')).text))
+      await lost.monitor('a').stop()
+      const isStale = async (): Promise<boolean> => (await own.call('cluster_state')).text.includes('STALE')
+      await until('the model is stale', isStale, { timeout: 30_000 })
+      const start = performance.now()
+      expect(await isStale()).to.equal(true)
+      expect(performance.now() - start).to.be.below(7000)
+    } finally {
+      await own.close()
+      await lost.destroy()
+    }
   })
 
   it('the MCP tool `cluster_changes` waits for the next change in the cluster and returns that change', async () => {
