@@ -1,3 +1,4 @@
+import { staleReason } from '@cephwire/observe'
 import { escapeLine } from '../escape.js'
 import { clipLine, span } from '../terminal/span.js'
 import type { ClusterModel } from '@cephwire/observe'
@@ -102,6 +103,15 @@ export function escapedSpan(text: string, style: Style = 'plain'): Span {
 export function severityStyle(severity: string): Style {
   if (severity === 'HEALTH_OK') return 'good'
   return severity === 'HEALTH_WARN' ? 'warning' : 'bad'
+}
+
+/**
+ * Returns whether the model is current, and a majority of the monitors is reachable. Health reports continue for some seconds after
+ * the quorum is lost, and an observation that begins then is not stale yet.
+ */
+export function isConfirmed(model: ClusterModel): boolean {
+  const reachable = model.monitors.filter(({ unreachable }) => unreachable === undefined)
+  return staleReason(model) === undefined && reachable.length > model.monitors.length / 2
 }
 
 /** Dims the green spans of a line, for values that are stale. */

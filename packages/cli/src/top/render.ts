@@ -9,6 +9,7 @@ import {
   fixed,
   clock,
   date,
+  isConfirmed,
   keysLine,
   escapedSpan,
   severityStyle,
@@ -45,14 +46,14 @@ const FOOTER = keysLine({ p: 'pools', o: 'OSDs', w: 'all warnings', '^L': 'redra
 
 /** Renders the overview screen of `cephwire top` as lines. The last row lists the key bindings. */
 export function render(model: ClusterModel, { columns, rows, colour }: RenderOptions): readonly string[] {
-  const isStale = staleReason(model) !== undefined
+  const allowsGreen = isConfirmed(model)
   const hasFooter = rows >= MIN_ROWS_WITH_FOOTER
   const bodyRows = hasFooter ? rows - 1 : rows
   const lines = allot(sectionsOf(withLastKnown(model), columns, { spacious: rows >= MIN_SPACIOUS_ROWS }), bodyRows)
   if (hasFooter) while (lines.length < bodyRows) lines.push([])
   return [...lines, ...(hasFooter ? [FOOTER] : [])]
     .slice(-Math.max(0, rows))
-    .map(line => paint(clipLine(isStale ? withoutGreen(line) : line, columns), colour))
+    .map(line => paint(clipLine(allowsGreen ? line : withoutGreen(line), columns), colour))
 }
 
 /** Renders the overview as plain text of at most `rows` lines, without the padding and the key bindings of a screen. */

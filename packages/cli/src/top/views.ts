@@ -1,8 +1,7 @@
-import { staleReason } from '@cephwire/observe'
 import { parseCephJson } from '@cephwire/mon-client/internal'
 import { clipLine, paint, span } from '../terminal/span.js'
 import { table } from '../terminal/table.js'
-import { withLastKnown, withoutGreen, keysLine, escapedSpan } from './layout.js'
+import { isConfirmed, withLastKnown, withoutGreen, keysLine, escapedSpan } from './layout.js'
 import { detailsOf, osdList, poolList } from './lists.js'
 import { bySeverity, checkLines, headerLine, render } from './render.js'
 import type { Line } from '../terminal/span.js'
@@ -93,13 +92,13 @@ export class Views {
     const view = this.#open.at(-1)
     if (view === undefined) return [...render(model, { columns, rows, colour })]
     view.refresh?.()
-    const isStale = staleReason(model) !== undefined
+    const allowsGreen = isConfirmed(model)
     const shown = [headerLine(model, columns), ...view.lines({ columns, rows: Math.max(0, rows - 2) })]
     while (shown.length < rows - 1) shown.push([])
     const keys = keysLine({ ...view.keys, Esc: 'back', q: 'quit' })
     return [...shown, keys]
       .slice(-rows)
-      .map(line => paint(clipLine(isStale ? withoutGreen(line) : line, columns), colour))
+      .map(line => paint(clipLine(allowsGreen ? line : withoutGreen(line), columns), colour))
   }
 
   #sources(): ReturnType<ClusterSource['sources']> {

@@ -154,6 +154,17 @@ describe('top: overview', () => {
     expect(screen(stale, 200, 50).join('\n')).to.match(/^HEALTH_OK +STALE[^]*active\+clean/)
   })
 
+  it('`cephwire top` shows nothing in green while most monitors are unreachable, although health reports arrive', () => {
+    const healthy = recorded('healthy')
+    const unreachable = { since: healthy.now, reason: 'refused' }
+    const without = (count: number): ClusterModel => ({
+      ...healthy,
+      monitors: healthy.monitors.map((mon, i) => (i < count ? { ...mon, unreachable } : mon))
+    })
+    expect(greenIn(without(1)).join()).to.include('HEALTH_OK')
+    expect(greenIn(without(2))).to.deep.equal([])
+  })
+
   it('`cephwire top` lists the pools without a manager, and their PG states are not green', () => {
     const { usage, ...rest } = recorded('healthy')
     const model = { ...rest, usage: undefined, usageError: 'no active manager', lastKnown: { usage } }
