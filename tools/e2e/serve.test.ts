@@ -1,5 +1,5 @@
 /*
-  The page and the metrics behind nginx, with Chromium and Prometheus: `npx mocha tools/e2e/serve.test.ts`
+  The page and the metrics behind nginx, with Chromium and Prometheus: `npm run test:serve`
 
   Not part of `npm test`, because Debian's packages of nginx and Prometheus also start servers.
 */
