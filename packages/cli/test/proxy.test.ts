@@ -70,8 +70,10 @@ describe('--proxy and ALL_PROXY', () => {
         await cephwire(`--proxy ${DEAD_PROXY} ${line}`),
         await cephwire(line, { ALL_PROXY: DEAD_PROXY })
       ]) {
-        expect(ended, line).to.include({ code: 1, stdout: '' })
-        expect(ended.stderr, line).to.match(/^Error: Cannot use the proxy socks5:\/\/127.0.0.1:1 .*ECONNREFUSED/)
+        expect(ended.code, line).to.equal(1)
+        // serve prints its URL before it connects.
+        expect(ended.stdout, line).to.match(line.startsWith('serve') ? /^http:\S+\n$/ : /^$/)
+        expect(ended.stderr, line).to.match(/^Error: Cannot use the proxy socks5:\/\/127.0.0.1:1 .*ECONNREFUSED/m)
       }
     }
   })
