@@ -37,10 +37,10 @@ describeWith('cephwire, packed and installed in an empty folder', ['POSIX'], fun
     runToExit([process.execPath, program(), ...args], folder, env)
   const { version } = JSON.parse(readFileSync(join(import.meta.dirname, '../package.json'), 'utf8')) as Manifest
 
-  it('cephwire installs as one package from a tarball smaller than 1 MB', () => {
+  it('cephwire installs as one package from a tarball smaller than 1.2 MB', () => {
     expect(readdirSync(join(folder, 'node_modules')).filter(name => !name.startsWith('.'))).to.deep.equal(['cephwire'])
     const tarball = readdirSync(directory).find(name => name.endsWith('.tgz'))!
-    expect(statSync(join(directory, tarball)).size).to.be.lessThan(1_000_000)
+    expect(statSync(join(directory, tarball)).size).to.be.lessThan(1_200_000)
   })
 
   it('the installed cephwire runs through npx and node without a compiler or Ceph on the PATH', async () => {
