@@ -124,7 +124,9 @@ for (const release of releasesUnderTest()) {
           'fs subvolume authorize a shop tenant-eve --group_name tenants --access_level "*, allow r"'
         ])
         // Cephwire sends no name that is a path, so Ceph's own tool tries the caps.
-        const escape = `${envOf('provisioner').CEPH_ARGS} fs subvolume rm a ../csi/data --group_name tenants`
+        // In a chroot it cannot read the keyring, so it gets the key itself.
+        const { stdout: key } = await cluster.ceph(['auth', 'get-key', 'client.provisioner'])
+        const escape = `-n client.provisioner --key ${key.toString().trim()} fs subvolume rm a ../csi/data --group_name tenants`
         expect((await cluster.ceph(escape.split(' '))).stderr).to.include('EACCES')
       }
     )
