@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { AuthMethodRejectedError, CryptoKey, parseKey } from '@cephwire/auth'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
-import { connect } from '@cephwire/mon-client'
+import { connect, MonTimeoutError } from '@cephwire/mon-client'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { FAST_ELECTIONS } from './support/fast-elections.js'
 import type { Cluster } from '@cephwire/testing/ceph'
@@ -49,9 +49,11 @@ for (const release of releasesUnderTest()) {
       await client.command('fsid')
       const changed = await changeKey()
       await restart()
-      expect(await rejection(client.command('fsid', { timeout: 5000 }), AuthMethodRejectedError)).to.include({
-        code: 'EACCES'
-      })
+      // After a slow restart the client is still backing off, and has not met the monitor yet.
+      let error: unknown
+      do error = await rejection(client.command('fsid', { timeout: 5000 }))
+      while (error instanceof MonTimeoutError)
+      expect(error).to.be.instanceOf(AuthMethodRejectedError).and.include({ code: 'EACCES' })
       const command = client.command('fsid', { timeout: 40_000 })
       writeFileSync(keyring, changed)
       expect((await command).text().trim()).to.equal(cluster.fsid)
