@@ -130,9 +130,16 @@ describe('ClusterState', () => {
     expect([cluster.model.health?.status, quorum()]).to.deep.equal(['HEALTH_OK', 'abc'])
   })
 
-  it('the model is current on a host that has never reached more than one of three monitors', () => {
+  it('a model that starts with two of three monitors unreachable is stale until health reports have continued for 15 s', () => {
     report()
     cluster.replied('a', 1)
+    for (const name of 'bc') cluster.unreachable(name, 'timed out')
+    now += 10_000
+    report()
+    expect(cluster.model.health).to.equal(undefined)
+    expect(staleReason(cluster.model)).to.equal('2 of 3 monitors unreachable from this host')
+    now += 5000
+    report()
     for (const name of 'bc') cluster.unreachable(name, 'timed out')
     expect([cluster.model.health?.status, quorum()]).to.deep.equal(['HEALTH_OK', 'abc'])
   })
