@@ -1,4 +1,4 @@
-# Publishes every package whose version is not in the registry yet. CONTRIBUTING.md describes the release process.
+# Publishes every package whose version is not in the registry yet. docs/releasing.md describes the release process.
 name: Publish
 
 # Started by hand: GitHub creates no event for a push of more than three tags.
