@@ -14,6 +14,8 @@ export interface ExampleOptions {
    * Returns the environment of the examples. It is a function because the cluster starts after the tests are declared.
    */
   readonly env?: () => Readonly<Record<string, string>>
+  /** Pages of docs/ that also show examples of the package, such as `errors.md`. */
+  readonly guides?: readonly string[]
 }
 
 interface Manifest {
@@ -22,7 +24,7 @@ interface Manifest {
 }
 
 /**
- * Declares tests that the files in a package's examples/ equal the programs in its README.md and REFERENCE.md, and
+ * Declares tests that the files in a package's examples/ equal the programs in its documents or are linked from them, and
  * print the expected output. Programs that need higher layers run in packages/cli/test/real/documents.test.ts.
  *
  * @param test URL of a file in the package's test/ directory.
@@ -30,12 +32,19 @@ interface Manifest {
 export function describeExamples(
   test: string,
   output: ExampleOutput = {},
-  { browser = false, env = () => ({}) }: ExampleOptions = {}
+  { browser = false, env = () => ({}), guides = [] }: ExampleOptions = {}
 ): void {
   const folder = new URL('../examples/', test)
   const read = (file: URL): string => readFileSync(file, 'utf8')
   const names = readdirSync(folder).sort()
-  const programs = programsOf(documentsOf(new URL('../', test)))
+  const pages = guides.map(name => read(new URL(`../../../docs/${name}`, test)))
+  const documents = [documentsOf(new URL('../', test)), ...pages].join('\n')
+  const programs = programsOf(documents)
+  /** Returns the offset at which the documents show an example, or else link to it, or -1. */
+  const offsetOf = (name: string): number => {
+    const program = read(new URL(name, folder))
+    return documents.indexOf(programs.includes(program) ? program : `examples/${name})`)
+  }
 
   describe('examples/', () => {
     it('every example with an expected output exists', () => {
@@ -50,14 +59,14 @@ export function describeExamples(
     })
 
     it('examples are numbered in the order of the documents', () => {
-      const steps = names.filter(name => /^\d/.test(name)).map(name => programs.indexOf(read(new URL(name, folder))))
+      const steps = names.filter(name => /^\d/.test(name)).map(offsetOf)
       expect(steps).to.deep.equal(steps.toSorted((a, b) => a - b))
     })
 
     for (const name of names) {
       const file = new URL(name, folder)
-      it(`example ${name} appears verbatim in a document`, () => {
-        expect(programs).to.include(read(file))
+      it(`example ${name} appears verbatim in a document, or a document links to it`, () => {
+        expect(offsetOf(name)).not.to.equal(-1)
       })
       const expected = output[name]
       if (expected === undefined) continue
