@@ -1,6 +1,6 @@
 /*
   Decides whether the client probes its monitor, sends it a change, or leaves it. It does no I/O and has no timer: events and the
-  time go in, and a verdict comes out. "Leaving a silent monitor" in ARCHITECTURE.md explains the three kinds of silence, and why a
+  time go in, and a verdict comes out. "Leaving a silent monitor" in DESIGN.md explains the three kinds of silence, and why a
   change, a request that modifies the cluster, is held back from a silent monitor and delays the failover once it has been sent.
 */
 import type { Complete } from '@cephwire/codec'
