@@ -1,6 +1,6 @@
 /**
  * Runs real SFTP clients against the published program and a real cluster: `npm run test:sftp`. Ends with `N passed, N failed`.
- * The clients are started by the lines that the reference of the command line prints.
+ * The clients are started by the lines that docs/recipes/command-line.md prints.
  */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
@@ -23,14 +23,13 @@ const needs = {
 }
 
 const program = join(root, 'packages/cephwire')
-const reference = readFileSync(join(program, 'REFERENCE.md'), 'utf8').split('\n')
+const recipes = readFileSync(join(root, 'docs/recipes/command-line.md'), 'utf8').split('\n')
 
 /**
- * Returns the first line of the reference that begins with a text.
+ * Returns the first line of the recipes that begins with a text.
  * @param {string} start
  */
-const documented = start =>
-  reference.find(line => line.startsWith(start)) ?? assert.fail(`No line begins with ${start}`)
+const documented = start => recipes.find(line => line.startsWith(start)) ?? assert.fail(`No line begins with ${start}`)
 
 function createFiles() {
   for (const dir of ['bin', 'mountpoint', 'photos/2024/empty']) mkdirSync(path(dir), { recursive: true })

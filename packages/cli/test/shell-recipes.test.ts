@@ -77,7 +77,7 @@ describeWith('the shell recipes', ['bash'], () => {
     ['debugfs', 'e2fsck', 'mke2fs'],
     () => {
       const stub = 'npx() { mke2fs -q -t ext4 -d guest "$5" 1M; }'
-      const script = blockOf('debugfs', 'packages/rbd/REFERENCE.md')
+      const script = blockOf('debugfs', 'docs/recipes/command-line.md')
       expect(bash(stub, 'mkdir -p guest/etc', script)).to.include({ status: 1 })
       expect(bash(stub, 'ln -s static/fstab guest/etc', script)).to.include({ status: 1 })
       expect(bash(stub, 'rm guest/etc/fstab; echo mounts >guest/etc/fstab', script)).to.include({ status: 0 })
@@ -93,7 +93,7 @@ describeWith('the shell recipes', ['bash'], () => {
       mke2fs -q -t ext4 -b 1024 -d guest "$5" 4M
       printf 'jo\\njw -b %d block\\njc\\n' $(debugfs -R 'bmap /etc/fstab 0' "$5") | debugfs -w -f - "$5"
     }`
-    expect(bash(stub, blockOf('debugfs', 'packages/rbd/REFERENCE.md'))).to.include({ status: 0 })
+    expect(bash(stub, blockOf('debugfs', 'docs/recipes/command-line.md'))).to.include({ status: 0 })
     expect(read('fstab')).to.equal('new\n')
   })
 
@@ -102,7 +102,7 @@ describeWith('the shell recipes', ['bash'], () => {
     ['debugfs', 'e2fsck', 'mke2fs'],
     () => {
       const stub = `npx() { mke2fs -q -t ext4 -d guest "$5" 4M; debugfs -w -R 'feature FEATURE_C30' "$5"; }`
-      const script = blockOf('debugfs', 'packages/rbd/REFERENCE.md')
+      const script = blockOf('debugfs', 'docs/recipes/command-line.md')
       expect(bash(stub, 'mkdir -p guest/etc; echo mounts >guest/etc/fstab', script)).to.include({ status: 0 })
       expect(read('fstab')).to.equal('mounts\n')
     }
@@ -110,13 +110,13 @@ describeWith('the shell recipes', ['bash'], () => {
 
   it('a copy with GNU tar fails in both directions if the writer of the archive fails', () => {
     const stubs = 'tar() { [ $1 != $failing ]; }; cephwire() { [ $2 != $failing ]; }; mkdir() { :; }'
-    const script = blockOf('KEEP=', 'packages/cephwire/REFERENCE.md')
+    const script = blockOf('KEEP=', 'docs/recipes/command-line.md')
     expect(bash(stubs, 'failing=-c', script)).to.include({ status: 1 })
     expect(bash(stubs, 'failing=export', script)).to.include({ status: 1 })
     expect(bash(stubs, 'failing=none', script)).to.include({ status: 0 })
   })
 
   it('the conversion of an NBD export does not let QEMU probe the format, which the guest controls', () => {
-    expect(blockOf('qemu-img convert', 'packages/cephwire/REFERENCE.md')).to.include('convert -f raw ')
+    expect(blockOf('qemu-img convert', 'docs/recipes/command-line.md')).to.include('convert -f raw ')
   })
 })

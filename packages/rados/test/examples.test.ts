@@ -4,7 +4,7 @@ import { expect } from 'chai'
 import { useFixture } from './support/fixture.js'
 
 // test/real/objects.test.ts runs the examples, since they need real OSDs.
-describeExamples(import.meta.url)
+describeExamples(import.meta.url, {}, { guides: ['recipes/objects.md'] })
 
 describe('the examples under failures', function () {
   this.timeout(120_000)

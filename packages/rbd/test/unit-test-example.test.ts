@@ -3,7 +3,7 @@ import { runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 
 describe('Tests without Ceph', () => {
-  it('the example unit test in the README passes and exits without hanging', async () => {
+  it('the example unit test of the recipes passes and exits without hanging', async () => {
     const program = readFileSync(new URL('../examples/unit-test.ts', import.meta.url), 'utf8')
     const { code, stdout, stderr } = await runProgram(program).ended
     expect(stdout, stderr).to.match(/\bpass 1$/m)

@@ -1,5 +1,5 @@
 /*
-  The programs of README.md.
+  The programs of README.md and docs/recipes/files.md.
 */
 import { readFileSync } from 'node:fs'
 import { connect } from '@cephwire/fs'
@@ -8,8 +8,8 @@ import { expect } from 'chai'
 import { describeWithTestbed } from './fixture.js'
 
 describeWithTestbed(testbed => {
-  describe('README.md', () => {
-    it('the programs in README.md print the documented output, one of them with the key of a volume and no ceph.conf', async () => {
+  describe('README.md and docs/recipes/files.md', () => {
+    it('the programs of the README and the recipes print the documented output, one of them with the key of a volume and no ceph.conf', async () => {
       const { cluster } = testbed
       const { dir } = await testbed.begin()
       const caps = `mon 'allow r' mds 'allow rw path=${dir}' osd 'allow rw tag cephfs data=first'`
@@ -23,7 +23,10 @@ describeWithTestbed(testbed => {
       await Promise.all(existing.map(path => fs.mkdir(path))).finally(() => fs.close())
 
       const printed = []
-      for (const program of programsOf(readFileSync(new URL('../../README.md', import.meta.url), 'utf8'))) {
+      const documents = ['../../README.md', '../../../../docs/recipes/files.md'].map(path =>
+        readFileSync(new URL(path, import.meta.url), 'utf8')
+      )
+      for (const program of documents.flatMap(programsOf)) {
         const env = program.includes('USER_KEY') ? volume : { CEPH_CONF: cluster.conf }
         const { code, stdout, stderr } = await runProgram(program, { env }).ended
         expect([code, stderr]).to.deep.equal([0, ''])

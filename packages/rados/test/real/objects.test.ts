@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, readdirSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
@@ -8,7 +8,7 @@ import { BlocklistedError, connect, RadosError, RadosTimeoutError, Striper } fro
 import { withView } from '@cephwire/rados/internal'
 import { rejection } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
-import { programsOf, runProgram } from '@cephwire/testing/examples'
+import { runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 import { collect } from '../support/collect.js'
 import type { Pool, Rados } from '@cephwire/rados'
@@ -242,8 +242,12 @@ for (const release of releasesUnderTest()) {
       expect(Buffer.concat(chunks).equals(content)).to.equal(true)
     })
 
-    it('the programs in README.md print the documented output', async () => {
-      const programs = programsOf(readFileSync(new URL('../../README.md', import.meta.url), 'utf8'))
+    it('the programs of the README and the recipes print the documented output', async () => {
+      // test/examples.test.ts checks that these files equal the programs in the documents.
+      const folder = new URL('../../examples/', import.meta.url)
+      const programs = readdirSync(folder)
+        .sort()
+        .map(name => readFileSync(new URL(name, folder), 'utf8'))
       const printed = []
       for (const program of programs) {
         const { code, stdout, stderr } = await runProgram(program, { env: { CEPH_CONF: cluster.conf } }).ended
@@ -265,7 +269,7 @@ for (const release of releasesUnderTest()) {
       expect(printed.join('').match(/true/g)).to.have.lengthOf(1)
     })
 
-    it("the README's update() loses and doubles no value of 10 KiB among three processes that add and drain", async () => {
+    it("the recipe's update() loses and doubles no value of 10 KiB among three processes that add and drain", async () => {
       const example = readFileSync(new URL('../../examples/03-read-and-change.ts', import.meta.url), 'utf8')
       const workers = ['ann', 'bob', 'eve']
       const valuesOf = (worker: string): string[] => Array.from({ length: 20 }, (_, i) => `${worker} ${i}`)

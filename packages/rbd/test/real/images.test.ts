@@ -286,7 +286,7 @@ for (const release of releasesUnderTest()) {
       for (const at of ['', '@s0']) expectSame(await contentOf(`imported${at}`), await contentOf(`encrypted${at}`), at)
     })
 
-    it("`rbd import-diff` restores every nightly backup written by the README's example backup program", async () => {
+    it('`rbd import-diff` restores every nightly backup written by the example backup program', async () => {
       await cluster.ask('osd pool create nightly 1')
       const image = await rbd.create('nightly/disk', 2 ** 23)
       const nights: Buffer[] = []
@@ -306,7 +306,7 @@ for (const release of releasesUnderTest()) {
       }
     })
 
-    it('the S3 backup and Kubernetes volume examples in the README work on a real cluster', async () => {
+    it('the S3 backup and Kubernetes volume examples of the recipes work on a real cluster', async () => {
       const rclone = 'case $1 in lsf) mkdir -p "$2"; ls "$2";; rcat) cat >"$2";; moveto) mv "$2" "$3";; esac'
       await writeFile(join(directory, 'rclone'), `#!/bin/sh\n${rclone}\n`, { mode: 0o755 })
       await theirs('create', 'other/volume', '--size', '8')
