@@ -148,4 +148,4 @@ const conf = values.conf ?? 'demo/ceph.conf'
 if (values.conf === undefined) line('start a cluster', 'npx cephwire test-monitor --dir demo   (in another terminal)')
 line('send a command', `npx cephwire -c ${conf} status`)
 line('watch the cluster', `npx cephwire -c ${conf} top`)
-line('write a program', 'README.md, "The four layers"')
+line('write a program', 'docs/getting-started.md')

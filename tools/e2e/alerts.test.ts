@@ -1,5 +1,5 @@
 /*
-  The alerting rules of docs/recipes.md, evaluated by Prometheus: `npm run test:alerts`
+  The alerting rules of docs/recipes/monitoring.md, evaluated by Prometheus: `npm run test:alerts`
 
   Not part of `npm test`, because Debian's package of promtool also starts a server.
 */
@@ -21,7 +21,7 @@ describeWith('the alerting rules of the recipes', [promtool], () => {
   let cwd: string
   before(() => {
     cwd = mkdtempSync(join(tmpdir(), 'cephwire-alerts-'))
-    const recipes = readFileSync(new URL('../../docs/recipes.md', import.meta.url), 'utf8')
+    const recipes = readFileSync(new URL('../../docs/recipes/monitoring.md', import.meta.url), 'utf8')
     writeFileSync(join(cwd, 'rules.yml'), /^groups:\n[^`]*/m.exec(recipes)![0])
   })
   after(() => rmSync(cwd, { recursive: true }))

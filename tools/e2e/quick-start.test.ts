@@ -44,8 +44,9 @@ describe('the quick start in a clone', () => {
     expect(sh('npx --no-install cephwire status')).to.include('HEALTH_OK')
   })
 
-  for (const [i, program] of programsOf(readFileSync(join(root, 'README.md'), 'utf8')).entries()) {
-    it(`program ${i + 1} of the README runs as first.mjs`, () => {
+  const pages = ['README.md', 'docs/getting-started.md'].map(page => readFileSync(join(root, page), 'utf8'))
+  for (const [i, program] of pages.flatMap(programsOf).entries()) {
+    it(`program ${i + 1} of the README and docs/getting-started.md runs as first.mjs`, () => {
       writeFileSync(join(root, 'first.mjs'), program)
       expect(sh(`node first.mjs ${program.includes('process.argv') ? address : ''}`)).not.to.equal('')
     })

@@ -1,9 +1,9 @@
 /*
-  Prints docs/compatibility.md: what `cephwire decode --check` makes of a copy of ceph-object-corpus, which is
+  Prints docs/corpus.md: what `cephwire decode --check` makes of a copy of ceph-object-corpus, which is
   RELEASE/TYPE/HASH or RELEASE/objects/TYPE/HASH.
 
     node tools/run.mjs generate/compatibility.mts CORPUS \
-      > docs/compatibility.md
+      > docs/corpus.md
 */
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -151,10 +151,10 @@ const absent = decodable.filter(type => !present.has(type))
 const unknownObjects = found.filter(({ type }) => !decodable.includes(type))
 const unknown = [...new Set(unknownObjects.map(({ type }) => type))].sort(naturally)
 
-const text = `# Compatibility
+const text = `# Encodings of ceph-object-corpus
 
-Results of \`cephwire decode --check\` on objects that each Ceph release encoded.
-\`tools/generate/compatibility.mts\` generates this page.
+This page has the results of \`cephwire decode --check\` on objects that each Ceph release encoded.
+\`tools/generate/compatibility.mts\` generates it.
 
 Corpus ${fingerprint}: of ${found.length - unknownObjects.length} objects, ${total.same + total.decoded} decode with every byte
 accounted for, and ${total.same} of these re-encode to identical bytes with the features of their release.
@@ -173,5 +173,5 @@ Supported, but not in this corpus: ${names(absent)}.
 
 In this corpus, but not supported: ${names(unknown)}.
 `
-const { code } = await format('compatibility.md', text)
+const { code } = await format('corpus.md', text)
 process.stdout.write(code)

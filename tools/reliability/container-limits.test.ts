@@ -1,5 +1,5 @@
 /*
-  The limits for a container in docs/recipes.md, with the bundled program and a real cluster
+  The limits for a container in docs/recipes/kubernetes.md, with the bundled program and a real cluster
 
   A cgroup would need root. Instead the test compares the peak resident memory with the limit, sizes V8's heap as Node does in a
   container, and stops the process for nine tenths of the time.
@@ -20,7 +20,7 @@ import type { ChildProcess } from 'node:child_process'
 import type { Cluster } from '@cephwire/testing/ceph'
 
 const MiB = 2 ** 20
-const recipes = readFileSync(join(root, 'docs/recipes.md'), 'utf8')
+const recipes = readFileSync(join(root, 'docs/recipes/kubernetes.md'), 'utf8')
 const programs = ['ceph-mon', 'ceph-mgr', 'ceph-osd', 'ceph-mds'] as const
 /** Module that prints the status of its process at the exit. `resourceUsage()` would count the memory of the parent at the fork. */
 const PRINT_STATUS = `data:text/javascript,import { readFileSync } from 'node:fs';

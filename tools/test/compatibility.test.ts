@@ -8,9 +8,9 @@ import type { CustomNeed } from '@cephwire/testing/needs'
 
 const root = join(import.meta.dirname, '../..')
 const corpus = findCorpus()
-const committed = readFileSync(join(root, 'docs/compatibility.md'), 'utf8')
+const committed = readFileSync(join(root, 'docs/corpus.md'), 'utf8')
 
-const name = 'the selection of ceph-object-corpus that docs/compatibility.md describes'
+const name = 'the selection of ceph-object-corpus that docs/corpus.md describes'
 const sameSelection: CustomNeed = {
   name,
   missing: () =>
@@ -30,10 +30,10 @@ function print(folder: string): string {
   return stdout
 }
 
-describeWith('docs/compatibility.md', ['ceph-object-corpus', sameSelection], function () {
+describeWith('docs/corpus.md', ['ceph-object-corpus', sameSelection], function () {
   this.slow(20_000)
 
-  it('docs/compatibility.md matches the results of decoding ceph-object-corpus', () => {
+  it('docs/corpus.md matches the results of decoding ceph-object-corpus', () => {
     expect(committed).to.equal(print(corpus!))
   })
 })

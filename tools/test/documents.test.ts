@@ -5,10 +5,13 @@ import { documentsOf, installedBy, packagesOf, programsOf } from '@cephwire/test
 const root = new URL('../../', import.meta.url)
 const read = (document: string): string => readFileSync(new URL(document, root), 'utf8')
 const packageNames = readdirSync(new URL('packages', root)).filter(name => !name.startsWith('.'))
+const pagesIn = (folder: string): string[] =>
+  readdirSync(new URL(folder, root)).flatMap(name => (name.endsWith('.md') ? [folder + name] : []))
+const guides = ['getting-started', 'errors', 'timeouts', 'failover', 'bastion', 'tracing'].map(
+  name => `docs/${name}.md`
+)
 const documents = new Map([
-  ...['README.md', 'docs/recipes.md', 'docs/bastion.md', 'docs/tracing.md'].map(
-    document => [document, read(document)] as const
-  ),
+  ...['README.md', ...guides, ...pagesIn('docs/recipes/')].map(document => [document, read(document)] as const),
   ...packageNames.map(name => [name, documentsOf(new URL(`packages/${name}/`, root))] as const)
 ])
 
@@ -25,9 +28,7 @@ describe('installation instructions', () => {
 describe('links', () => {
   it('every relative link of a document leads to a file', () => {
     const packages = packageNames.map(name => `packages/${name}/`)
-    const pages = ['./', 'docs/', 'docs/adr/', ...packages].flatMap(folder =>
-      readdirSync(new URL(folder, root)).flatMap(name => (name.endsWith('.md') ? [folder + name] : []))
-    )
+    const pages = ['./', 'docs/', 'docs/adr/', 'docs/recipes/', ...packages].flatMap(pagesIn)
     const links = pages.flatMap(page => {
       const prose = read(page).replaceAll(/^```[^]*?^```$/gm, '')
       const targets = prose.match(/(?<=\]\(|^\[[^\]]+\]: | src(?:set)?=")[\w.][\w./-]*(?=[#)"]|$)/gm) ?? []

@@ -1,5 +1,5 @@
 import { expectDrainTestsToPass } from './support/drain-recipe.js'
 
 describe('the recipe "Drain an OSD"', () => {
-  it('the tests of the reconciler in docs/recipes.md pass with the test monitor', () => expectDrainTestsToPass())
+  it('the tests of the reconciler in docs/recipes/drain.md pass with the test monitor', () => expectDrainTestsToPass())
 })

@@ -5,9 +5,11 @@ import { expect } from 'chai'
 import { temporaryDirectory } from './support/files.js'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-const programs = programsOf(readFileSync(new URL('../../../README.md', import.meta.url), 'utf8'))
+const programs = ['README.md', 'docs/getting-started.md'].flatMap(page =>
+  programsOf(readFileSync(new URL(`../../../${page}`, import.meta.url), 'utf8'))
+)
 
-describe('The programs of README.md', () => {
+describe('The programs of README.md and docs/getting-started.md', () => {
   const path = temporaryDirectory()
   let demo: TestCluster
   let conf: string
@@ -19,20 +21,21 @@ describe('The programs of README.md', () => {
   })
   after(() => demo.close())
 
-  /** The programs by a call that only one of them has, each with its expected output and its arguments. */
+  /** The programs by a call that no earlier one has, each with its expected output and its arguments. */
   const cases: readonly (readonly [call: string, output: RegExp, getArgs?: () => string[]])[] = [
+    ['mon.command', /^ {2}cluster:\n[^]*health: HEALTH_OK/],
     ['watch.osdmap', /\nosdmap \d+\nrbd 3 32\n/],
     ['new Rbd', /^hello\n268435456 <Buffer /],
     ['struct', /^4096 512\n$/],
     ['keepalive2', /^msgr2\.1 [\d.]+\n$/, () => [/v2:[^,\]]+/.exec(demo.monHost)![0], path('demo/keyring')]]
   ]
 
-  it('every program in README.md has a test', () => {
+  it('every program in README.md and docs/getting-started.md has a test', () => {
     expect(programs).to.have.lengthOf(cases.length)
   })
 
   for (const [call, output, getArgs] of cases) {
-    it(`the example of README.md with ${call}() prints the documented output`, async () => {
+    it(`the introductory example with ${call}() prints the documented output`, async () => {
       const program = programs.find(text => text.includes(`${call}(`))!
       const args = getArgs?.() ?? []
       const { code, stdout, stderr } = await runProgram(program, { args, env: { CEPH_CONF: conf } }).ended

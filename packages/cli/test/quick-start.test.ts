@@ -46,7 +46,7 @@ const endlessOutputs: Readonly<Record<string, RegExp>> = {
 
 /** A program of each README that uses the demo pools, by a part of its text, and its expected output. */
 const programOutputs: Readonly<Record<string, readonly [text: string, output: RegExp]>> = {
-  'README.md': ['watch.osdmap', /\nosdmap \d+\nrbd 3 32\nvms 3 32\ndata 3 32\n$/],
+  'docs/getting-started.md': ['watch.osdmap', /\nosdmap \d+\nrbd 3 32\nvms 3 32\ndata 3 32\n$/],
   'packages/rados/README.md': ['greeting', /^hello world\n11 bytes\n$/],
   'packages/rbd/README.md': [
     'snapshots`',

@@ -10,7 +10,7 @@ import { temporaryDirectory } from './support/files.js'
 import type { SpawnSyncReturns } from 'node:child_process'
 
 /** Returns the first code block of a document that contains `text`. */
-function blockOf(text: string, document = 'docs/recipes.md'): string {
+function blockOf(text: string, document = 'docs/recipes/volume-backup.md'): string {
   const blocks = readFileSync(new URL(`../../../${document}`, import.meta.url), 'utf8').matchAll(
     /^```\w+\n(.*?)^```$/gms
   )
@@ -58,7 +58,7 @@ describeWith('the shell recipes', ['bash'], () => {
     const stubs = `
       ceph() { [ $1 != $failing ] && echo $1; }
       kubectl() { echo created; cat "\${5##*=}" "\${6##*=}"; }`
-    const script = blockOf('kubectl create secret')
+    const script = blockOf('kubectl create secret', 'docs/recipes/kubernetes.md')
     expect(bash(stubs, 'failing=config', script)).to.include({ status: 1, stdout: '' })
     expect(bash(stubs, 'failing=auth', script)).to.include({ status: 1, stdout: '' })
     expect(bash(stubs, 'failing=none', script)).to.include({ status: 0, stdout: 'created\nconfig\nauth\n' })
@@ -66,7 +66,7 @@ describeWith('the shell recipes', ['bash'], () => {
   })
 
   it('the CI step waits until the test cluster is ready, and fails if the cluster does not start', () => {
-    const script = blockOf('> ready').match(/^ {4}(npx|until) .*/gm)!
+    const script = blockOf('> ready', 'docs/recipes/testing.md').match(/^ {4}(npx|until) .*/gm)!
     expect(bash('npx() { return 1; }', ...script)).to.include({ status: 1 })
     const server = 'npx() { sleep 0.1; echo listening; exec sleep 120; }'
     expect(bash(server, ...script, 'cat ready; kill $!')).to.include({ status: 0, stdout: 'listening\n' })

@@ -37,16 +37,17 @@ describe('with a cluster', () => {
 
   const output: ExampleOutput = {
     '01-status-and-maps.ts': ['HEALTH_OK', ['a', 'b', 'c']],
-    '02-error-handling.ts': ['not found:', ''],
-    '07-service-registration.ts': [],
-    '08-at-most-once.ts': [],
-    '05-subscriptions.ts': printed => {
+    '06-error-handling.ts': ['not found:', ''],
+    '05-service-registration.ts': [],
+    '08-no-resend.ts': [],
+    '04-subscriptions.ts': printed => {
       expect(printed).to.include.members(['HEALTH_OK', 'all keys:']).and.deep.include(['app/colour'])
     },
-    '03-timeout-cause.ts': ['no-mgr: no manager is active: start ceph-mgr', false],
-    '04-commands.ts': printed => {
+    '07-timeout-cause.ts': ['no-mgr: no manager is active: start ceph-mgr', false],
+    '02-commands.ts': printed => {
       expect(printed.slice(0, -1)).to.deep.equal(['HEALTH_OK', 0, 'missing:', 'val', '<string>'])
     }
   }
-  describeExamples(import.meta.url, output, { env: () => ({ CEPH_CONF: conf }) })
+  const guides = ['errors.md', 'timeouts.md', 'failover.md']
+  describeExamples(import.meta.url, output, { env: () => ({ CEPH_CONF: conf }), guides })
 })

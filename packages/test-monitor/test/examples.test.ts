@@ -10,7 +10,7 @@ describe('@cephwire/test-monitor', () => {
 
   describeExamples(import.meta.url, {
     '01-quick-start.ts': [join('fake', 'ceph.conf')],
-    '03-custom-command.ts': ['r'],
-    '04-state.ts': [new Map([[1n, 'rbd']])]
+    '04-custom-command.ts': ['r'],
+    '03-state.ts': [new Map([[1n, 'rbd']])]
   })
 })

@@ -16,6 +16,7 @@ const markdownIn = folder =>
 /** The pages of the site, by their group in the navigation. */
 const groups = {
   Guides: markdownIn('docs'),
+  Recipes: markdownIn('docs/recipes'),
   Packages: readdirSync(join(root, 'packages'))
     .filter(name => name !== 'internal' && name !== 'cli')
     .flatMap(name => markdownIn(`packages/${name}`))
@@ -102,7 +103,7 @@ const app = await Application.bootstrap({
   tsconfig: join(import.meta.dirname, 'tsconfig.json'),
   readme: copyPage('README.md', scratch),
   projectDocuments: Object.entries(groups).flatMap(([group, each]) => each.map(page => copyPage(page, scratch, group))),
-  groupOrder: ['Guides', 'Packages', 'Modules', 'Functions', 'Classes', '*', 'Project'],
+  groupOrder: ['Guides', 'Recipes', 'Packages', 'Modules', 'Functions', 'Classes', '*', 'Project'],
   navigation: { includeGroups: true, includeFolders: false },
   navigationLinks: { GitHub: REPOSITORY },
   headings: { readme: false },

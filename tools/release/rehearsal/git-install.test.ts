@@ -1,5 +1,5 @@
 /*
-  The README's ways to use the packages without the registry, from a repository with the files of the working tree.
+  The documented ways to use the packages without the registry, from a repository with the files of the working tree.
 */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,7 +12,7 @@ import { expect } from 'chai'
 import { FROM_SOURCE, workspaceLibraries } from '@cephwire/build/workspace.mjs'
 import { copyRepository, root, succeed } from '../../reliability/repository-copy.js'
 
-const programs = programsOf(readFileSync(join(root, 'README.md'), 'utf8'))
+const programs = programsOf(readFileSync(join(root, 'docs/getting-started.md'), 'utf8'))
 const program = programs.find(text => text.includes('mon.watch.osdmap()'))!
 const NPM_FLAGS = ['--prefer-offline', '--no-audit', '--no-fund']
 
@@ -49,7 +49,7 @@ describe('using the repository without the registry', function () {
     expect(await succeed(project, ...cephwire, 'status')).to.include('HEALTH_OK')
   }
 
-  it("npm installs every package with its types from a git URL, and the README's program and the command run", async () => {
+  it('npm installs every package with its types from a git URL, and the first program and the command run', async () => {
     const project = createProject('npm')
     await succeed(project, 'npm', 'install', ...NPM_FLAGS, `git+${pathToFileURL(repository).href}`)
     await expectToWork(project, 'npx', '--no-install', 'cephwire')
@@ -74,7 +74,7 @@ describe('using the repository without the registry', function () {
     expect(await succeed(scratch, 'sh', '-c', line)).to.include('dist/index.d.ts')
   })
 
-  it("pnpm links the packages of a built clone, and the README's program and the command run", async () => {
+  it('pnpm links the packages of a built clone, and the first program and the command run', async () => {
     const project = createProject('pnpm')
     const pnpm = join(root, 'node_modules/.bin/pnpm')
     await succeed(repository, process.execPath, ...FROM_SOURCE, 'tools/build/all.mts')

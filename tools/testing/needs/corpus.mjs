@@ -1,6 +1,6 @@
 /**
  * Prints the path of ceph-object-corpus: `CEPH_OBJECT_CORPUS`, /usr/share/ceph-object-corpus or `.corpus`. If there is
- * none, fetches the first twelve objects of each release and type in docs/compatibility.md into `.corpus`.
+ * none, fetches the first twelve objects of each release and type in docs/corpus.md into `.corpus`.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
@@ -11,14 +11,14 @@ const repository = 'https://github.com/ceph/ceph-object-corpus'
 const commit = 'ba321101f05288ea09e835c2aef195d9385bd491'
 
 /**
- * Selects the corpus paths that docs/compatibility.md covers.
+ * Selects the corpus paths that docs/corpus.md covers.
  * @param {string[]} paths
  */
 function select(paths) {
-  const page = readFileSync(new URL('../../../docs/compatibility.md', import.meta.url), 'utf8')
+  const page = readFileSync(new URL('../../../docs/corpus.md', import.meta.url), 'utf8')
   const header = /^\| struct +\| struct_v +\|(.*)\|$/m.exec(page)?.[1]
   const unknown = /^In this corpus, but not supported.*$/m.exec(page)?.[0]
-  if (header === undefined || unknown === undefined) throw new Error('docs/compatibility.md does not list the corpus')
+  if (header === undefined || unknown === undefined) throw new Error('docs/corpus.md does not list the corpus')
   const releases = new Set(header.split('|').map(name => name.trim()))
   const types = new Set(
     [...page.matchAll(/^\| `([^`]+)`/gm), ...unknown.matchAll(/`([^`]+)`/g)].map(([, type]) => type)

@@ -17,7 +17,8 @@ const read = (document: string): string =>
 
 /** Example programs that exit on their own, each identified by a text that is unique in its document. */
 const programs: readonly (readonly [document: string, text: string, prints: RegExp])[] = [
-  ['README.md', 'mon.watch.osdmap()', /health: HEALTH_\w+[^]*\nosdmap \d+\n/],
+  ['README.md', 'mon.command', /health: HEALTH_\w+/],
+  ['docs/getting-started.md', 'mon.watch.osdmap()', /health: HEALTH_\w+[^]*\nosdmap \d+\n/],
   ['packages/auth/README.md', 'new TicketStore()', /^client\.\d+ \[ /],
   ['packages/messenger/README.md', 'MMonGetVersion', /^\d+n\n$/],
   ['packages/messenger/README.md', 'cephxService', /"osd_max_backfills": "\d+"/],
@@ -60,10 +61,11 @@ for (const release of releasesUnderTest()) {
     })
     after(() => cluster.stop())
 
-    it('every example program in docs/recipes.md has a test', () => {
+    it('every example program in the recipes for monitors has a test', () => {
       // lost-quorum.test.ts runs the health endpoint and the webhook program, cephfs/recipes.test.ts the provisioner, and
       // operator.test.ts the reconciler with its tests.
-      expect(programsOf(read('docs/recipes.md'))).to.have.length(5)
+      const pages = ['monitoring', 'kubernetes', 'volume-backup', 'provisioning', 'drain', 'testing']
+      expect(pages.flatMap(page => programsOf(read(`docs/recipes/${page}.md`)))).to.have.length(5)
     })
 
     for (const [document, text, prints] of programs) {

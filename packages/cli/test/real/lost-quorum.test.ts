@@ -18,7 +18,9 @@ import type { MonClient } from '@cephwire/mon-client'
 import type { Cluster } from '@cephwire/testing/ceph'
 import type { RunningProgram } from '@cephwire/testing/examples'
 
-const [endpoint, alert] = programsOf(readFileSync(new URL('../../../../docs/recipes.md', import.meta.url), 'utf8'))
+const [endpoint, alert] = programsOf(
+  readFileSync(new URL('../../../../docs/recipes/monitoring.md', import.meta.url), 'utf8')
+)
 const SHORT_LEASES = { mon_lease: '2', mon_lease_ack_timeout_factor: '1.5', mon_election_timeout: '1' }
 
 for (const release of releasesUnderTest()) {
@@ -97,11 +99,11 @@ for (const release of releasesUnderTest()) {
       expect(await rejection(mon.getVersion('monmap', { timeout: 1000 }))).to.include({ name: 'MonTimeoutError' })
     })
 
-    it('the health endpoint of docs/recipes.md responds with 503 without a quorum', async () => {
+    it('the health endpoint of docs/recipes/monitoring.md responds with 503 without a quorum', async () => {
       expect(await endpointStatus()).to.equal(503)
     })
 
-    it('the alert program of docs/recipes.md repeats a post that has failed, and reports a lost quorum', async () => {
+    it('the alert program of docs/recipes/monitoring.md repeats a post that has failed, and reports a lost quorum', async () => {
       await until('the outage is posted', () => posts.at(-1)!.startsWith('UNREACHABLE\n'))
       expect(posts.join('\n')).to.match(/^HEALTH_WARN\n[^]*noout flag/m)
     })

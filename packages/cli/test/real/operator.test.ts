@@ -100,7 +100,7 @@ for (const release of releasesUnderTest()) {
       })
     }
 
-    it('the tests of the reconciler in docs/recipes.md pass with a real cluster', async () => {
+    it('the tests of the reconciler in docs/recipes/drain.md pass with a real cluster', async () => {
       await until('the PGs are clean', isClean)
       const bench = await cluster.rados('-p data bench 60 write -b 4096 --max-objects 128 --no-cleanup'.split(' '))
       expect(bench.code, bench.stderr).to.equal(0)

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { programsOf, runProgram } from '@cephwire/testing/examples'
 import { expect } from 'chai'
 
-const programs = programsOf(readFileSync(new URL('../../../../docs/recipes.md', import.meta.url), 'utf8'))
+const programs = programsOf(readFileSync(new URL('../../../../docs/recipes/drain.md', import.meta.url), 'utf8'))
 const reconciler = programs.find(program => program.includes('function drain('))!
 const IMPORT = "import { drain } from './drain.mjs'\n"
 const START = /^async function start\(t\) \{\n.*?^\}/ms

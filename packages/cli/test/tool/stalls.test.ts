@@ -54,7 +54,7 @@ describe('Commands in a stalled cluster', () => {
 
   it('rados and rbd wait for a late reply and say why once, until it arrives, ^C or the timeout of the recipes', async () => {
     const cephwire = await fill('late')
-    const recipes = readFileSync(new URL('../../../../docs/recipes.md', import.meta.url), 'utf8')
+    const recipes = readFileSync(new URL('../../../../docs/recipes/volume-backup.md', import.meta.url), 'utf8')
     const limits = Array.from(
       recipes.matchAll(/export CEPH_ARGS='.*(?:backup|restore|projects).keyring ?(.*)'/g),
       ([, flags]) => flags!

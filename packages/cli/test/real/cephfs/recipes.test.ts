@@ -1,5 +1,5 @@
 /*
-  The backups and the provisioner of docs/recipes.md, with the keys that are documented there.
+  The backups and the provisioner of docs/recipes/, with the keys that are documented there.
 */
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -15,7 +15,9 @@ import { fakeIo } from '../../support/io.js'
 import { programs, sharedCluster } from './fixture.js'
 import type { Cluster } from '@cephwire/testing/ceph'
 
-const recipes = readFileSync(new URL('../../../../../docs/recipes.md', import.meta.url), 'utf8')
+const recipes = ['volume-backup', 'provisioning']
+  .map(page => readFileSync(new URL(`../../../../../docs/recipes/${page}.md`, import.meta.url), 'utf8'))
+  .join('')
 const scripts = [...recipes.matchAll(/^```sh\n(.*?)^```$/gms)].map(([, script]) => script!)
 
 for (const release of releasesUnderTest()) {

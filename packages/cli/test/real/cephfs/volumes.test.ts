@@ -1,5 +1,5 @@
 /*
-  Subvolumes: the traps that docs/recipes.md lists, and one process that serves many subvolumes.
+  Subvolumes: the traps that docs/recipes/provisioning.md lists, and one process that serves many subvolumes.
 */
 import { connect as connectFs } from '@cephwire/fs'
 import { connect } from '@cephwire/mon-client'
