@@ -3,6 +3,7 @@ import { join, relative } from 'node:path'
 import { build, stop } from 'esbuild'
 import { builtIn } from './built-in.js'
 import { common } from './bundle-program.js'
+import type { Plugin } from 'esbuild'
 
 interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>
@@ -20,6 +21,7 @@ export async function bundleLibrary(directory: string, dist = join(directory, 'd
   const entryPoints = Object.values(exports)
     .filter(entry => typeof entry !== 'string')
     .map(entry => ({ in: entry['@cephwire/source'], out: relative('dist', entry.default).replace(/\.js$/, '') }))
+  const sources = entryPoints.map(entry => join(directory, entry.in))
   removeStaleOutputs(directory, dist)
   try {
     await build({
@@ -29,7 +31,8 @@ export async function bundleLibrary(directory: string, dist = join(directory, 'd
       outdir: dist,
       bundle: true,
       splitting: true,
-      plugins: [builtIn],
+      // Above the client, an entry point such as observe/json must not load the package's peers.
+      plugins: peerDependencies === undefined ? [builtIn, sharedMain(sources)] : [builtIn],
       external: Object.keys({ ...dependencies, ...peerDependencies }).flatMap(name => [name, `${name}/*`]),
       format: 'esm',
       // A CommonJS file stays a file of its own, because an ES module has no require().
@@ -45,6 +48,23 @@ export async function bundleLibrary(directory: string, dist = join(directory, 'd
     await stop()
   }
 }
+
+/**
+ * Lets each entry point import the first, which is index.ts. esbuild writes a chunk for each set of entry points that share code, and Node
+ * needs about as long to resolve a file's imports as to compile 40 kB. This way, all that index.ts uses is one chunk.
+ */
+const sharedMain = (entries: readonly string[]): Plugin => ({
+  name: 'shared main chunk',
+  setup(build) {
+    const main = entries[0]!
+    build.onResolve({ filter: /^cephwire:main$/ }, () => ({ path: main, sideEffects: true }))
+    build.onLoad({ filter: /\.ts$/ }, ({ path }) =>
+      path !== main && entries.includes(path)
+        ? { contents: `${readFileSync(path, 'utf8')}import 'cephwire:main'\n`, loader: 'ts' }
+        : undefined
+    )
+  }
+})
 
 /**
  * Restores the names of classes and exported functions. Errors are named after their class, which a minifier
