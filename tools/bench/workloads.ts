@@ -17,6 +17,8 @@ export interface Workload {
   readonly prepare?: readonly string[]
   /** Whether one round is enough, because the work takes minutes and its figure hardly varies. */
   readonly runsOnce?: true
+  /** Whether both programs run over the slow link. */
+  readonly isFar?: true
   /** Values to compare with, for the figures that the baseline does not have. */
   readonly goals?: Readonly<Partial<Record<Figure, number>>>
 }
@@ -48,6 +50,32 @@ const objects = (options: string, name: string): Workload =>
 const allocating = (options: string, name: string): Workload => ({
   ...objects(options, `${name}, into new buffers`),
   ours: `node client.mjs ${options} --allocate`
+})
+
+/** Reads of whole objects, whose size the client does not know. librados is given the size. */
+const whole = (options: string, name: string): Workload => ({
+  rows: { [name]: 'time' },
+  ours: `node whole-read.mjs -w read ${options}`,
+  other: `./librados -w read ${options}`
+})
+
+/** Creates a workload for a call of the codec and its counterpart. */
+const codec = (work: string, name: string, otherName = 'protobufjs'): Workload => ({
+  rows: { [`codec: ${name}`]: 'cpu' },
+  ours: `node codec.mjs cephwire ${work}`,
+  other: `node codec.mjs other ${work}`,
+  otherName
+})
+
+const bothWays = (input: string, name: string): Workload[] =>
+  ['encode', 'decode'].map(direction => codec(`${direction} ${input}`, `${direction} ${name}`))
+
+const omap = (command: string): Workload => ({
+  rows: { [`\`rados ${command}\` of 100,000 entries`]: 'time' },
+  ours: `node omap.mjs cephwire ${command}`,
+  other: `node omap.mjs rados ${command}`,
+  otherName: 'rados',
+  prepare: ['node omap.mjs prepare']
 })
 
 /** The cost of tracing: the same program with and without a subscriber that does nothing. */
@@ -123,6 +151,16 @@ const sftp = (work: 'get' | 'put', requestKiB?: number): Workload => ({
   needs: ['sftp', '/usr/bin/time'],
   otherName: `cephfs ${work}`,
   prepare: [`node sftp.mjs cephfs get ${scaled(512)}`]
+})
+
+/** Creates a workload that compares the upload of a small file over the slow link with one round trip. */
+const sftpTree = (name: string, ...flags: string[]): Workload => ({
+  rows: { [`sftp: a file of \`put -rp\` at ${ROUND_TRIP_MS} ms, ${name}`]: 'time' },
+  ours: ['node sftp-tree.mjs', ...flags].join(' '),
+  other: 'true',
+  needs: ['sftp'],
+  isFar: true,
+  goals: { time: ROUND_TRIP_MS * 1000 }
 })
 
 /** Creates a workload that compares the peak memory of the SFTP server with that for a quarter of the size. */
@@ -220,7 +258,15 @@ export const groups: readonly Group[] = [
         ours: 'node node_modules/cephwire/bin/cephwire.cjs fsid',
         other: 'ceph fsid'
       },
-      { rows: { 'a program that only imports the client': 'wall' }, ours: 'node import.mjs', other: 'node -e 0' }
+      { rows: { 'a program that only imports the client': 'wall' }, ours: 'node import.mjs', other: 'node -e 0' },
+      ...bothWays('struct', 'one struct'),
+      ...bothWays('structs', '10,000 structs'),
+      ...bothWays('u32', '100,000 u32'),
+      ...bothWays('ascii', 'a map of 10,000 ASCII strings'),
+      ...bothWays('unicode', 'a map of 10,000 other strings'),
+      codec('encode hex', '`toHex()` of 1 MiB', 'Buffer'),
+      codec('decode hex', '`fromHex()` of 1 MiB', 'Buffer'),
+      codec('encode json', '`stringifyJson()` of 10,000 objects', 'JSON.stringify')
     ]
   },
   {
@@ -248,6 +294,9 @@ export const groups: readonly Group[] = [
       objects('-w write -t 4 -b 4194304', 'write 4 MiB, 4 objects at a time'),
       objects('-w read -t 4 -b 4194304', 'read 4 MiB, 4 objects at a time'),
       allocating('-w read -t 4 -b 4194304', 'read 4 MiB, 4 objects at a time'),
+      whole('-t 4 -b 4194304', 'read a whole object of 4 MiB, 4 at a time'),
+      omap('listomapkeys'),
+      omap('listomapvals'),
       {
         rows: { 'the program `cephwire rados lspools`': 'wall' },
         ours: 'node node_modules/cephwire/bin/cephwire.cjs rados lspools',
@@ -283,13 +332,7 @@ export const groups: readonly Group[] = [
     ]
   },
   {
-    // The relays need the same ports on another address.
-    init: {
-      monitors: 1,
-      osds: 1,
-      objectstore: 'bluestore',
-      settings: { public_addr: '127.0.0.1', cluster_addr: '127.0.0.1' }
-    },
+    init: { monitors: 1, osds: 1, objectstore: 'bluestore' },
     prepare: 'osd pool create bench 32',
     isDistant: true,
     works: [
@@ -299,7 +342,8 @@ export const groups: readonly Group[] = [
       distant('du', '`rbd du` of 20 snapshots'),
       distant('snapshot', '`rbd snap create`'),
       distant('rollback', '`rbd snap rollback` of 64 objects'),
-      distant('import-diff', '`rbd import-diff` of 1,000 writes of 8 KiB')
+      distant('import-diff', '`rbd import-diff` of 1,000 writes of 8 KiB'),
+      { ...whole('-b 65536', `round trip of ${ROUND_TRIP_MS} ms: read a whole object of 64 KiB`), isFar: true }
     ]
   },
   {
@@ -331,6 +375,8 @@ export const groups: readonly Group[] = [
       sftp('put'),
       sftp('get', 32),
       sftp('put', 32),
+      sftpTree('privileged', '--privileged'),
+      sftpTree('modes checked', '--uid=1000', '--gid=1000'),
       sftpMemory('get'),
       sftpMemory('put')
     ]

@@ -19,6 +19,7 @@ const { values } = parseArgs({
     outstanding: { type: 'string', short: 't', default: '1' },
     bytes: { type: 'string', short: 'b', default: '4096' },
     allocate: { type: 'boolean' },
+    whole: { type: 'boolean' },
     traced: { type: 'boolean' }
   }
 })
@@ -53,7 +54,7 @@ async function command(): Promise<Operation> {
   }
 }
 
-/** Workers access the objects round-robin, and each reads into its own buffer, unless `--allocate` is given. */
+/** Workers access the objects round-robin, and each reads into its own buffer, unless `--allocate` or `--whole` is given. */
 async function objects(): Promise<() => Operation> {
   const rados = await (await import('@cephwire/rados')).connect(options)
   const pool = await rados.openPool('bench')
@@ -61,7 +62,8 @@ async function objects(): Promise<() => Operation> {
   for (let i = 0; i < OBJECTS; i++) await pool.writeFull(`o${i}`, data)
   let next = 0
   return () => {
-    const target = values.allocate === true ? { length: data.length } : { into: Buffer.alloc(data.length) }
+    const sized = values.allocate === true ? { length: data.length } : { into: Buffer.alloc(data.length) }
+    const target = values.whole === true ? {} : sized
     return async () => {
       const name = `o${next++ % OBJECTS}`
       await (work === 'read' ? pool.read(name, target) : pool.writeFull(name, data))
