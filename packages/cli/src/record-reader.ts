@@ -19,12 +19,10 @@ export class RecordReader extends ByteReader {
    * @throws FileError if the input is truncated
    */
   async read(length: number): Promise<Uint8Array | undefined> {
-    const buffered = this.readBuffered(length)
-    if (buffered !== undefined) return buffered
-    const bytes = Buffer.allocUnsafe(length)
-    const filled = await this.readUpTo(bytes)
-    if (filled > 0 && filled < length) throw new FileError(`unexpected end of file in ${this.#unit}`)
-    return filled === length ? bytes : undefined
+    const bytes = this.readBuffered(length) ?? (await this.take(length))
+    if (bytes.length === length) return bytes
+    if (bytes.length > 0) throw new FileError(`unexpected end of file in ${this.#unit}`)
+    return undefined
   }
 
   async close(): Promise<void> {

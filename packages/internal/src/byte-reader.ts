@@ -26,6 +26,14 @@ export class ByteReader {
     return bytes
   }
 
+  /** Returns the next `length` bytes, as a view of the current chunk if that has them. It returns fewer only at the end of the source. */
+  async take(length: number): Promise<Uint8Array> {
+    const buffered = this.readBuffered(length)
+    if (buffered !== undefined) return buffered
+    const bytes = Buffer.allocUnsafe(length)
+    return bytes.subarray(0, await this.readUpTo(bytes))
+  }
+
   /** Fills a buffer and returns the number of bytes read. A short read occurs only at the end of the source. */
   async readUpTo(into: Uint8Array): Promise<number> {
     let filled = 0
