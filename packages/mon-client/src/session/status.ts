@@ -1,17 +1,11 @@
 import { onAbort } from '@cephwire/internal'
 import { publishState } from '../diagnostics.js'
 import { Backlog, BufferedIterator } from '../buffered-iterator.js'
-import type { ProcessHold, Transitions } from '@cephwire/internal'
+import type { ProcessHold } from '@cephwire/internal'
 import type { MonClientStatus } from '../diagnostics.js'
 
 /** Connection state of a MonClient: hunting for a monitor, connected to a monitor, or closed. */
 export type MonClientState = 'hunting' | 'have_session' | 'closed'
-
-export const monClientTransitions: Transitions<MonClientState> = {
-  hunting: ['have_session', 'closed'],
-  have_session: ['hunting', 'closed'],
-  closed: []
-}
 
 /** Maximum number of state changes queued per iterator. A slow consumer loses the oldest changes. */
 const MAX_QUEUED_CHANGES = 256
