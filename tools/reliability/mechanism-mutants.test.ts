@@ -130,7 +130,7 @@ const mechanisms: readonly (Mutant & { readonly fault: string })[] = [
   {
     what: 'reading input before a late timer',
     fault: 'A suspended or busy process would time out replies that wait in its socket.',
-    file: 'internal/src/clock.ts',
+    file: 'internal/src/deadline.ts',
     code: 'if (lag <= MAX_TIMER_LAG_MS)',
     instead: 'if (true)',
     tests: ['test/session/keeper.test.ts', 'if the process was suspended', 'mon-client']

@@ -1,4 +1,4 @@
-import { onAbort } from './clock.js'
+import { onAbort } from './abort.js'
 
 /** Maximum number of idle controllers. */
 const MAX_IDLE = 256

@@ -1,24 +1,13 @@
 /// <reference types="node" preserve="true" />
+export { abortable, destroyOnAbort, onAbort, onSettled, raceSignal } from './abort.js'
 export { acquireBuffer, markReleasable, releaseBuffer } from './buffer-pool.js'
 export { concatBuffers, copyBuffer, fromBytes, isAllZero, ownBuffer, toBuffer, withoutZeroBlocks } from './buffers.js'
 export { Channel, EndOfStream } from './channel.js'
-export {
-  abortable,
-  closeOrDestroy,
-  createSystemClock,
-  destroyOnAbort,
-  onAbort,
-  onSettled,
-  raceSignal,
-  setCallTimeout,
-  setDeadline,
-  setTimer,
-  systemClock,
-  withDeadline
-} from './clock.js'
+export { createSystemClock, setTimer, systemClock } from './clock.js'
 export type { Clock } from './clock.js'
 export { forEachConcurrent, mapConcurrent, settleAll } from './concurrency.js'
 export { copyData, withDefaults } from './copy.js'
+export { closeOrDestroy, setCallTimeout, setDeadline, withDeadline } from './deadline.js'
 export { formatFailure, formatOutcome, loggedChannel, setDebugOutput } from './debug-log.js'
 export type { DebugOutput, DebugSection } from './debug-log.js'
 export { argumentError, invalidType, invalidValue, outOfRange } from './errors.js'

@@ -1,4 +1,4 @@
-import { abortable } from './clock.js'
+import { abortable } from './abort.js'
 import { Fifo } from './fifo.js'
 
 interface Waiter {

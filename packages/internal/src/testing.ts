@@ -1,5 +1,5 @@
 /// <reference types="node" preserve="true" />
-import { abortable } from './clock.js'
+import { abortable } from './abort.js'
 import { nextTurn } from './timers.js'
 import type { Clock } from './clock.js'
 
