@@ -6,17 +6,29 @@ import { join } from 'node:path'
 /** The repository's root directory. */
 export const root = join(import.meta.dirname, '../..')
 
+/** @typedef {Record<'@cephwire/source' | 'types' | 'default', string>} BuiltEntry */
+
 /**
  * @typedef {object} Manifest A package.json.
  * @property {string} directory Folder of the package, relative to the root.
  * @property {string} name
  * @property {string} version
  * @property {boolean} [private]
- * @property {Record<string, string | Record<'@cephwire/source' | 'types' | 'default', string>>} exports
+ * @property {Record<string, string | BuiltEntry | Pick<BuiltEntry, '@cephwire/source'>>} exports
  * @property {Record<string, string>} [dependencies]
  * @property {Record<string, string>} [peerDependencies]
  * @property {{ targets?: Record<string, unknown> }} [nx]
  */
+
+/**
+ * Returns the entry points that are built and published, with their subpaths. An entry point that has only a source is for the program.
+ * @param {Manifest['exports']} exports
+ * @returns {[subpath: string, entry: BuiltEntry][]}
+ */
+export const builtEntries = exports =>
+  Object.entries(exports).flatMap(([path, entry]) =>
+    typeof entry !== 'string' && 'default' in entry ? [[path, entry]] : []
+  )
 
 /**
  * Returns the manifest of each workspace package that has tests.

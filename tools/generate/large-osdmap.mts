@@ -22,7 +22,8 @@ import {
   PoolFlag,
   PoolType
 } from '@cephwire/maps'
-import { encodingFeatures, osdInfoCodec, osdXinfoCodec } from '@cephwire/maps/internal'
+import { encodingFeatures } from '@cephwire/maps/internal'
+import { osdInfoCodec, osdXinfoCodec } from '@cephwire/maps/internal/cli'
 import type { EntityAddrvec } from '@cephwire/codec'
 import type { PgPool } from '@cephwire/maps'
 

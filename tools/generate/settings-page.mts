@@ -3,9 +3,9 @@
 
     node tools/run.mjs generate/settings-page.mts > docs/settings.md
 */
-import { loadOptionTable } from '@cephwire/mon-client/internal'
+import { loadOptionTable } from '@cephwire/mon-client/internal/cli'
 import { format } from 'oxfmt'
-import type { OptionRow } from '@cephwire/mon-client/internal'
+import type { OptionRow } from '@cephwire/mon-client/internal/cli'
 
 const table = await loadOptionTable()
 

@@ -5,9 +5,9 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import ts from 'typescript'
-import { root } from '@cephwire/build/workspace.mjs'
+import { builtEntries, root } from '@cephwire/build/workspace.mjs'
 import { isPublic } from './entry-points.mjs'
-import { releasedImports } from './released-imports.mjs'
+/** @import { Manifest } from '@cephwire/build/workspace.mjs' */
 
 /**
  * Returns the name of an entry point's file in api/: `rbd-nbd.api.md` for `@cephwire/rbd/nbd`.
@@ -23,19 +23,19 @@ function currentReport(entry) {
 
 /**
  * Returns the smallest bump that covers the change of a package's API reports since a tag: major for a removed name or member,
- * minor for any other change. Of an internal entry point, only the names that a released library imports need major. Whether a
- * changed signature breaks its callers is for the reviewer to say.
+ * minor for any other change. A name of an internal entry point may go in any release that leaves the `~` range of the dependents.
+ * Whether a changed signature breaks its callers is for the reviewer to say.
  *
  * @param {(...args: string[]) => string} git runs git, and returns its output
  * @param {string} tag
- * @param {{ name: string, version: string, directory: string, exports: object }} manifest
+ * @param {Manifest} manifest
  * @returns {{ needed: 'patch' | 'minor' | 'major', reason?: string }}
  */
 export function apiChange(git, tag, { name, version, directory, exports }) {
-  const before = JSON.parse(git('show', `${tag}:${directory}/package.json`)).exports
+  const before = Object.fromEntries(builtEntries(JSON.parse(git('show', `${tag}:${directory}/package.json`)).exports))
   /** @type {Map<string, string>} */
   const released = new Map()
-  for (const path of Object.keys({ ...before, ...exports }).filter(path => path !== './package.json')) {
+  for (const path of Object.keys({ ...before, ...Object.fromEntries(builtEntries(exports)) })) {
     const entry = posix.join(name, path)
     released.set(entry, path in before ? git('show', `${tag}:api/${reportName(entry)}`) : '')
   }
@@ -43,8 +43,9 @@ export function apiChange(git, tag, { name, version, directory, exports }) {
   if (changed === undefined) return { needed: 'patch' }
   const program = loadReports(released)
   for (const entry of released.keys()) {
-    const used = isPublic({ name: entry }) ? new Set(['*']) : releasedImports(git, tag, { name, version }, entry)
-    const removed = removedMembers(program, entry, used)
+    // The peer mon-client has a `^` range, and at 0.x the plan `minor` increments only the patch version.
+    if (!isPublic({ name: entry }) && name !== '@cephwire/mon-client' && !version.startsWith('0.')) continue
+    const removed = removedMembers(program, entry)
     if (removed.length > 0) return { needed: 'major', reason: `no longer has ${removed.slice(0, 5).join(', ')}` }
   }
   return { needed: 'minor', reason: `has changed api/${reportName(changed)}` }
@@ -82,9 +83,8 @@ const nameOf = ({ name }) => name.replace(/@\d+$/, '')
  * Returns the paths of the exports and members that the current report of an entry point lacks, such as `OsdMap.poolMax`.
  * @param {ts.Program} program the result of `loadReports()`
  * @param {string} entry
- * @param {Set<string>} used the exports to compare; `*` stands for all
  */
-function removedMembers(program, entry, used) {
+function removedMembers(program, entry) {
   const checker = program.getTypeChecker()
 
   /** @param {string} path */
@@ -125,9 +125,8 @@ function removedMembers(program, entry, used) {
 
   const removed = []
   const compared = new Set()
-  const usedExports = exportsOf(`/old/${entry}.d.ts`).filter(({ name }) => used.has('*') || used.has(name))
   // Breadth first, so that a member is reported by its shortest path.
-  const queue = [{ path: '', old: usedExports, current: exportsOf(`/new/${entry}.d.ts`) }]
+  const queue = [{ path: '', old: exportsOf(`/old/${entry}.d.ts`), current: exportsOf(`/new/${entry}.d.ts`) }]
   for (const { path, old, current } of queue) {
     for (const symbol of old) {
       const declaration = symbol.declarations?.[0]

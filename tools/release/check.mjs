@@ -64,15 +64,28 @@ function* checkSizes(plan) {
 }
 
 /**
- * Checks that a breaking release takes its dependents along. A new range for a peer is a breaking change in turn.
+ * Returns the version that a bump gives a package. At 0.x, nx increments the next lower part.
+ * @param {string} name
+ * @param {string} bump
+ */
+function nextVersion(name, bump) {
+  const { version } = manifestOf(name)
+  const part = semver.major(version) > 0 ? bump : bump === 'major' ? 'minor' : 'patch'
+  return semver.inc(version, /** @type {semver.ReleaseType} */ (part)) ?? version
+}
+
+/**
+ * Checks that a release takes along the dependents whose range it leaves. A breaking release of a peer is a breaking change in turn.
  * @param {Map<string, string>} plan
  */
 function* checkDependents(plan) {
   for (const dependent of packages.values()) {
-    for (const [name] of rangesOf(dependent).filter(([name]) => plan.get(name) === 'major')) {
-      const needed = dependent.peerDependencies?.[name] === undefined ? 'patch' : 'major'
+    for (const [name, range] of rangesOf(dependent)) {
+      const bump = plan.get(name) ?? 'none'
+      if (bump === 'none' || semver.satisfies(nextVersion(name, bump), range)) continue
+      const needed = bump === 'major' && dependent.peerDependencies?.[name] !== undefined ? 'major' : 'patch'
       if (isAtLeast(plan.get(dependent.name) ?? 'none', needed)) continue
-      yield `${dependent.name} would be left behind by the breaking release of ${name}: add '${dependent.name}': ${needed} to the plan`
+      yield `${dependent.name} would be left behind by the release of ${name}: add '${dependent.name}': ${needed} to the plan`
     }
   }
 }

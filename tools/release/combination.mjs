@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { root } from '@cephwire/build/workspace.mjs'
+import { builtEntries, root } from '@cephwire/build/workspace.mjs'
 /** @import { Manifest } from '@cephwire/build/workspace.mjs' */
 
 /**
@@ -62,6 +62,6 @@ function layOut(folder, packages) {
     }
     symlinkSync(join(folder, directory), join(folder, 'node_modules', name))
     const { exports } = JSON.parse(readFileSync(join(folder, directory, 'package.json'), 'utf8'))
-    return Object.keys(exports).flatMap(path => (path === './package.json' ? [] : [name + path.slice(1)]))
+    return builtEntries(exports).map(([path]) => name + path.slice(1))
   })
 }

@@ -1,12 +1,11 @@
 import { join, posix } from 'node:path'
-import { root, workspacePackages } from '@cephwire/build/workspace.mjs'
+import { builtEntries, root, workspacePackages } from '@cephwire/build/workspace.mjs'
 
 /** Returns the entry points of the published libraries: the import specifier, the package folder, the source and the built types. */
 export function entryPoints() {
   const published = workspacePackages().filter(manifest => manifest.private !== true)
   return published.flatMap(({ name, directory, exports }) =>
-    Object.entries(exports).flatMap(([path, entry]) => {
-      if (typeof entry === 'string') return []
+    builtEntries(exports).map(([path, entry]) => {
       const folder = join(root, directory)
       return {
         name: posix.join(name, path),

@@ -13,10 +13,13 @@ const imports: Record<string, string> = {}
 
 for (const { name, directory, exports } of workspaceLibraries()) {
   const copy = join(output, basename(directory))
-  await bundleLibrary(join(root, directory), join(copy, 'dist'))
-  for (const [subpath, entry] of Object.entries(exports)) {
-    if (typeof entry !== 'string') imports[name + subpath.slice(1)] = pathToFileURL(join(copy, entry.default)).href
-  }
+  // The tests of the program also need the entry point that only it uses.
+  const entries = Object.entries(exports).flatMap(([subpath, entry]) =>
+    typeof entry === 'string' ? [] : [[subpath, { types: '', default: './dist/internal-cli.js', ...entry }] as const]
+  )
+  await bundleLibrary(join(root, directory), join(copy, 'dist'), Object.fromEntries(entries))
+  for (const [subpath, entry] of entries)
+    imports[name + subpath.slice(1)] = pathToFileURL(join(copy, entry.default)).href
 }
 writeFileSync(join(output, 'package.json'), '{ "type": "module" }')
 writeFileSync(join(output, 'imports.json'), JSON.stringify(imports))

@@ -20,7 +20,7 @@ import {
   cephxTicketBlobCodec,
   cryptoKeyCodec,
   entityAuthCodec
-} from '@cephwire/auth/internal'
+} from '@cephwire/auth/internal/cli'
 import { acceptedTruncations, checkRoundTrip } from './support/round-trip.js'
 import type { Codec } from '@cephwire/codec'
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { CodecError, decode, encode, fromHex, toHex } from '@cephwire/codec'
 import { AuthError, CryptoKey, CryptoKeyType, Keyring } from '@cephwire/auth'
-import { cryptoKeyCodec } from '@cephwire/auth/internal'
+import { cryptoKeyCodec } from '@cephwire/auth/internal/cli'
 import { acceptedTruncations } from './support/round-trip.js'
 
 const SECRET = 'f5d3c4b2a1908776655443322110ffee'

@@ -14,6 +14,7 @@ import {
   parseAuthEntity,
   parseKey
 } from '@cephwire/auth'
+import { mutable } from '@cephwire/auth/internal'
 import {
   cephxAuthorizeReplyCodec,
   cephxResponseHeaderCodec,
@@ -21,9 +22,8 @@ import {
   cephxServiceTicketCodec,
   cephxTicketBlobCodec,
   cryptoKeyCodec,
-  entityAuthCodec,
-  mutable
-} from '@cephwire/auth/internal'
+  entityAuthCodec
+} from '@cephwire/auth/internal/cli'
 import { encodeEncrypt, encodeEncryptEncBl } from '../src/cephx/encryption.js'
 import { CephxKeyUsage } from '../src/constants.js'
 import { Authorizer } from '../src/cephx/authorizer.js'

@@ -1,5 +1,5 @@
 import { CephError } from '@cephwire/codec'
-import { ArgumentError, cephName } from '@cephwire/commands/internal/argparse'
+import { ArgumentError, cephName } from '@cephwire/commands/internal/cli'
 import { printStderr } from './io.js'
 import { withSpinner } from './terminal/progress.js'
 import { daemon, monitors } from './endpoint.js'

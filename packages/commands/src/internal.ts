@@ -1,6 +1,6 @@
 // For the other packages of Cephwire. Not part of the public API.
 export { commandPrefix, isReadOnly, matchBuiltinSignature, prepareMgrCommand } from './builtin-signatures.js'
-export { CustomCommand, formats, refuseHiddenArguments } from './command.js'
+export { CustomCommand, refuseHiddenArguments } from './command.js'
 export { effectOf, isAnsweredWithoutQuorum, returnsCount } from './effects.js'
 export type { CommandEffect } from './effects.js'
 export { refuseWideSelection } from './selection.js'

@@ -1,7 +1,7 @@
 import { decode } from '@cephwire/codec'
 import { NIL_UUID } from '@cephwire/codec/internal'
 import * as api from '@cephwire/maps'
-import { pgMapDigestCodec } from '@cephwire/maps/internal'
+import { pgMapDigestCodec } from '@cephwire/maps/internal/cli'
 import { itReadsArgumentsAtTheCall, sharedMutable } from '@cephwire/testing/api-rules'
 import { expect } from 'chai'
 import { chainAt } from './osdmap/support.js'

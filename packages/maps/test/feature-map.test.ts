@@ -1,6 +1,6 @@
 import { CEPH_FEATURES_ALL, encode, EntityType, fromHex, toHex } from '@cephwire/codec'
 import { cephReleaseName } from '@cephwire/maps'
-import { featureMapCodec, featureMapToJson } from '@cephwire/maps/internal'
+import { featureMapCodec, featureMapToJson } from '@cephwire/maps/internal/cli'
 import { expect } from 'chai'
 import { cephReleaseFromFeatures } from '../src/feature-map.js'
 import { describeCorpus, erase } from './support/corpus.js'

@@ -1,6 +1,11 @@
 import { decode, encode, fromHex, toHex } from '@cephwire/codec'
 import { HealthStatus, healthStatusName } from '@cephwire/maps'
-import { healthCheckCodec, healthCheckMapCodec, healthCheckMapToJson, healthMuteCodec } from '@cephwire/maps/internal'
+import {
+  healthCheckCodec,
+  healthCheckMapCodec,
+  healthCheckMapToJson,
+  healthMuteCodec
+} from '@cephwire/maps/internal/cli'
 import { expect } from 'chai'
 import { healthMutesCodec } from './support/health-mutes.js'
 import { describeCorpus, erase } from './support/corpus.js'

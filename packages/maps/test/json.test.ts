@@ -2,10 +2,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CEPH_FEATURES_ALL, CephFeature, decode, encode, stringifyJson, toJson } from '@cephwire/codec'
 import * as maps from '@cephwire/maps'
+import { filesystemCodec, poolStatCodec } from '@cephwire/maps/internal'
 import {
   compatSetCodec,
   featureMapCodec,
-  filesystemCodec,
   healthCheckMapCodec,
   healthMuteCodec,
   mdsInfoCodec,
@@ -13,9 +13,8 @@ import {
   osdStatCodec,
   osdXinfoCodec,
   pgMapDigestCodec,
-  pgPoolCodec,
-  poolStatCodec
-} from '@cephwire/maps/internal'
+  pgPoolCodec
+} from '@cephwire/maps/internal/cli'
 import { parseJson } from '@cephwire/testing/encoding'
 import { findCorpus, itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'

@@ -1,6 +1,7 @@
 import { decode, encode, Reader, stringifyJson, toJson } from '@cephwire/codec'
 import * as maps from '@cephwire/maps'
-import { pgMapDigestCodec, poolStatCodec } from '@cephwire/maps/internal'
+import { poolStatCodec } from '@cephwire/maps/internal'
+import { pgMapDigestCodec } from '@cephwire/maps/internal/cli'
 import { laterRelease } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { healthMutesCodec } from './support/health-mutes.js'

@@ -10,7 +10,7 @@ import {
   Writer
 } from '@cephwire/codec'
 import { mgrMapCodec, MgrMapFlag, mgrMapToJson, mgrOptionLevelName, mgrOptionTypeName } from '@cephwire/maps'
-import { mgrModuleInfoCodec, mgrStandbyInfoCodec } from '@cephwire/maps/internal'
+import { mgrModuleInfoCodec, mgrStandbyInfoCodec } from '@cephwire/maps/internal/cli'
 import { parseJson } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'

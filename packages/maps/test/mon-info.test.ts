@@ -1,6 +1,6 @@
 import { CEPH_FEATURES_ALL, CephFeature, decode, encode, fromHex, toHex } from '@cephwire/codec'
 import { MonFeature, monFeatureNames } from '@cephwire/maps'
-import { monFeatureCodec, monInfoCodec } from '@cephwire/maps/internal'
+import { monFeatureCodec, monInfoCodec } from '@cephwire/maps/internal/cli'
 import { expect } from 'chai'
 import { checkRoundTrip } from './support/round-trip.js'
 import type { MonInfo } from '@cephwire/maps'

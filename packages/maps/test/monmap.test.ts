@@ -1,6 +1,6 @@
 import { CEPH_FEATURES_ALL, CephFeature, decode, encode, fromHex, toHex } from '@cephwire/codec'
 import { createMonMap, ElectionStrategy, formatMonMap, monMapCodec, monMapToJson, monsByRank } from '@cephwire/maps'
-import { monFeatureCodec, monInfoCodec } from '@cephwire/maps/internal'
+import { monFeatureCodec, monInfoCodec } from '@cephwire/maps/internal/cli'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'
 import { itHandlesCorruption } from './support/hostile.js'

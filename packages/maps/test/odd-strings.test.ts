@@ -1,7 +1,7 @@
 import { CEPH_FEATURES_ALL, decode, encode, Reader, Writer } from '@cephwire/codec'
 import { Table } from '@cephwire/codec/struct'
 import * as maps from '@cephwire/maps'
-import { healthCheckMapCodec, healthMuteCodec, pgMapDigestCodec } from '@cephwire/maps/internal'
+import { healthCheckMapCodec, healthMuteCodec, pgMapDigestCodec } from '@cephwire/maps/internal/cli'
 import { stringOffsets, tryOddStrings } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { dumpBytes, readChain, withCrc } from './osdmap/support.js'

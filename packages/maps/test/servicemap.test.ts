@@ -12,7 +12,7 @@ import {
 } from '@cephwire/codec'
 import { BLANK_ADDR } from '@cephwire/codec/internal'
 import { serviceMapCodec, serviceMapToJson } from '@cephwire/maps'
-import { serviceCodec, serviceDaemonCodec } from '@cephwire/maps/internal'
+import { serviceCodec, serviceDaemonCodec } from '@cephwire/maps/internal/cli'
 import { parseJson } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { describeCorpus, erase } from './support/corpus.js'

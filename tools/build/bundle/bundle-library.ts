@@ -1,26 +1,29 @@
 import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { build, stop } from 'esbuild'
+import { builtEntries } from '../workspace.mjs'
 import { builtIn } from './built-in.js'
 import { common } from './bundle-program.js'
 import type { Plugin } from 'esbuild'
-
-interface Manifest {
-  readonly dependencies?: Readonly<Record<string, string>>
-  readonly peerDependencies?: Readonly<Record<string, string>>
-  readonly exports: Readonly<Record<string, string | { readonly '@cephwire/source': string; readonly default: string }>>
-}
+import type { Manifest } from '../workspace.mjs'
 
 /**
  * Bundles a package into `dist`: one file per entry point, plus chunks for shared code.
  * Dependencies stay imports. tsc emits the types.
+ *
+ * @param exports the entry points, if they differ from those of the package's manifest
  */
-export async function bundleLibrary(directory: string, dist = join(directory, 'dist')): Promise<void> {
+export async function bundleLibrary(
+  directory: string,
+  dist = join(directory, 'dist'),
+  exports?: Manifest['exports']
+): Promise<void> {
   const manifest = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8')) as Manifest
-  const { exports, dependencies, peerDependencies } = manifest
-  const entryPoints = Object.values(exports)
-    .filter(entry => typeof entry !== 'string')
-    .map(entry => ({ in: entry['@cephwire/source'], out: relative('dist', entry.default).replace(/\.js$/, '') }))
+  const { dependencies, peerDependencies } = manifest
+  const entryPoints = builtEntries(exports ?? manifest.exports).map(([, entry]) => ({
+    in: entry['@cephwire/source'],
+    out: relative('dist', entry.default).replace(/\.js$/, '')
+  }))
   const sources = entryPoints.map(entry => join(directory, entry.in))
   removeStaleOutputs(directory, dist)
   try {

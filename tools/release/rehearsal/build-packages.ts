@@ -1,13 +1,15 @@
 import { cpSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { bundleLibrary, bundleProgram, writeProgram } from '@cephwire/build/bundle'
+import { builtEntries } from '@cephwire/build/workspace.mjs'
 import { succeed } from '../../reliability/repository-copy.js'
+import type { Manifest } from '@cephwire/build/workspace.mjs'
 
 export interface PackageJson {
   readonly name: string
   readonly version: string
   readonly private?: boolean
-  readonly exports: Readonly<Record<string, string | { readonly '@cephwire/source': string }>>
+  readonly exports: Manifest['exports']
   readonly dependencies?: Readonly<Record<string, string>>
   readonly peerDependencies?: Readonly<Record<string, string>>
 }
@@ -27,8 +29,8 @@ export function publishedPackages(repository: string): readonly Package[] {
   return readdirSync(join(repository, 'packages')).flatMap(folder => {
     const directory = join(repository, 'packages', folder)
     const manifest = readManifest(directory)
-    const entries = Object.entries(manifest.exports).flatMap(([path, entry]) =>
-      typeof entry === 'string' ? [] : [[manifest.name + path.slice(1), entry['@cephwire/source']] as const]
+    const entries = builtEntries(manifest.exports).map(
+      ([path, entry]) => [manifest.name + path.slice(1), entry['@cephwire/source']] as const
     )
     return manifest.private === true ? [] : [{ name: manifest.name, directory, entries: new Map(entries) }]
   })

@@ -8,12 +8,11 @@ const DEPENDENCIES = ['auth', 'codec', 'maps', 'messenger', 'mon-client', 'rados
 
 /** Program that hands the objects and errors of each package to the next one. */
 const program = `
-import { cephx } from '@cephwire/auth'
+import { cephx, parseAuthEntity, parseKey } from '@cephwire/auth'
 import { CephError, CodecError, decode, encode } from '@cephwire/codec'
 import { monMapCodec } from '@cephwire/maps'
 import { connect as dial, MessengerError } from '@cephwire/messenger'
 import { connect as connectMon } from '@cephwire/mon-client'
-import { loadCredentials } from '@cephwire/mon-client/internal'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
 import { createTestCluster } from '@cephwire/test-monitor'
@@ -22,7 +21,7 @@ const cluster = await createTestCluster({ osds: 1 })
 const options = { monHost: cluster.monHost, key: cluster.adminKey, config: { no_config_file: 'true' } }
 const mon = await connectMon(options)
 const [addr] = mon.monmap.mons.get('a').publicAddrs
-const { entity, key } = await loadCredentials(mon.config)
+const [entity, key] = [parseAuthEntity('client.admin'), parseKey(cluster.adminKey)]
 await (await dial({ addr, authenticator: cephx({ entity, key }) })).close()
 await mon.pools.create('vms')
 const rados = await connect({ mon })

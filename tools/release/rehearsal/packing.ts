@@ -14,7 +14,10 @@ const intended = (problem: Problem): boolean =>
 export async function packingErrors(tarball: Uint8Array): Promise<readonly string[]> {
   const { messages, pkg } = await publint({ pack: { tarball: new Uint8Array(tarball).buffer }, strict: true })
   const found = messages.map(message => formatMessage(message, pkg, { color: false }) ?? message.code)
-  const checked = await checkPackage(createPackageFromTarballData(tarball))
+  const checked = await checkPackage(createPackageFromTarballData(tarball), {
+    // These entry points are for the program, and must not resolve.
+    excludeEntrypoints: ['./cli', './internal/cli']
+  })
   // The program has no types.
   const problems = checked.types === false ? [] : checked.problems.filter(problem => !intended(problem))
   return [...found, ...problems.map(problem => JSON.stringify(problem))]

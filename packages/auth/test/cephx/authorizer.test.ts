@@ -7,7 +7,7 @@ import {
   cephxAuthorizeCodec,
   cephxAuthorizeReplyCodec,
   cephxTicketBlobCodec
-} from '@cephwire/auth/internal'
+} from '@cephwire/auth/internal/cli'
 import { decodeDecrypt, encodeEncrypt, encodeEncryptEncBl } from '../../src/cephx/encryption.js'
 import { Authorizer } from '../../src/cephx/authorizer.js'
 import { ServerProofError } from '../../src/errors.js'

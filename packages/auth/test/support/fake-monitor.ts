@@ -5,7 +5,7 @@ import {
   cephxServerChallengeCodec,
   cephxServiceTicketCodec,
   cephxTicketBlobCodec
-} from '@cephwire/auth/internal'
+} from '@cephwire/auth/internal/cli'
 import { encodeEncrypt, encodeEncryptEncBl } from '../../src/cephx/encryption.js'
 import { CephxKeyUsage, CephxRequestType } from '../../src/constants.js'
 import type { Utime } from '@cephwire/codec'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { decode, fromHex } from '@cephwire/codec'
-import { cryptoKeyCodec } from '@cephwire/auth/internal'
+import { cryptoKeyCodec } from '@cephwire/auth/internal/cli'
 import type { CryptoKey, RandomBytes } from '@cephwire/auth'
 
 /** A recorded auth exchange, stored as `[name]` headers followed by hex payloads. */

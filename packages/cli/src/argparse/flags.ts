@@ -1,5 +1,5 @@
 import { UsageError } from '../errors.js'
-import type { formats as commandFormats } from '@cephwire/commands/internal'
+import type { formats as commandFormats } from '@cephwire/commands/internal/cli'
 import type { LogLevel } from '@cephwire/mon-client'
 
 /** Spellings of the `ceph` flags that take a value, such as `-o` and `--out-file`, keyed by flag name. */

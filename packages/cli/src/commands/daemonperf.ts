@@ -1,4 +1,4 @@
-import { parseCephJson } from '@cephwire/mon-client/internal'
+import { parseCephJson } from '@cephwire/mon-client/internal/cli'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ExitCode, UsageError, messageOf } from '../errors.js'
 import { printStderr, write, writeData } from '../io.js'

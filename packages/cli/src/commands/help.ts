@@ -1,5 +1,5 @@
 import { parseDescriptions } from '@cephwire/commands/argparse'
-import { commandList } from '@cephwire/commands/internal/argparse'
+import { commandList } from '@cephwire/commands/internal/cli'
 import { isManagerCommand } from '../builtin-commands.js'
 import { commandLine, withClient } from '../client.js'
 import { builtinCommand } from '../help/command-table.js'

@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { commandToJson } from '@cephwire/commands/internal/argparse'
+import { commandToJson } from '@cephwire/commands/internal/cli'
 import { isJson } from '../argparse/flags.js'
 import { printStderr, write, writeData } from '../io.js'
 import { forTerminal } from '../escape.js'
 import { terminalSize } from '../terminal/screen.js'
-import type { CommandObject } from '@cephwire/commands/internal/argparse'
+import type { CommandObject } from '@cephwire/commands/internal/cli'
 import type { Io } from '../io.js'
 import type { CommandRequest, CommandResult, Endpoint } from '../endpoint.js'
 

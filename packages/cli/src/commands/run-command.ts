@@ -1,7 +1,7 @@
 import { UsageError } from '../errors.js'
 import { printStderr } from '../io.js'
 import { GET_DESCRIPTIONS, withProgress } from '../endpoint.js'
-import type { FoundCommand } from '@cephwire/commands/internal/argparse'
+import type { FoundCommand } from '@cephwire/commands/internal/cli'
 import type { Io } from '../io.js'
 import type { CommandRequest, CommandResult, Endpoint } from '../endpoint.js'
 
@@ -61,7 +61,7 @@ async function commandOf(
     return { json: JSON.stringify({ prefix: text, ...Object.fromEntries(added) }) }
   }
   const [{ findCommand }, result] = await Promise.all([
-    import('@cephwire/commands/internal/argparse'),
+    import('@cephwire/commands/internal/cli'),
     endpoint.send(GET_DESCRIPTIONS, undefined, signal)
   ])
   return result.errno > 0 ? { refused: result } : findCommand(result.output, args, added)

@@ -1,4 +1,4 @@
-import { parseCephJson } from '@cephwire/mon-client/internal'
+import { parseCephJson } from '@cephwire/mon-client/internal/cli'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { UsageError } from '../errors.js'
 import { write } from '../io.js'

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { AuthMethodRejectedError, MonHuntError, MonTimeoutError } from '@cephwire/mon-client'
-import { seemsWithoutQuorum } from '@cephwire/mon-client/internal'
+import { seemsWithoutQuorum } from '@cephwire/mon-client/internal/cli'
 import { observe } from '@cephwire/observe'
 import type { MonClient } from '@cephwire/mon-client'
 import type { ClusterModel, Observation, OsdTree, SessionView } from '@cephwire/observe'

@@ -1,4 +1,4 @@
-import { formats } from '@cephwire/commands/internal'
+import { formats } from '@cephwire/commands/internal/cli'
 import { flagNames, logLevels, msModes, spellings, takesValue } from '../argparse/flags.js'
 import { builtinCommand } from '../help/command-table.js'
 import { spellingsOf } from '../help/own-pages.js'

@@ -1,6 +1,6 @@
 import { CephError } from '@cephwire/codec'
 import { complete, parseDescriptions } from '@cephwire/commands/argparse'
-import { withNames } from '@cephwire/commands/internal/argparse'
+import { withNames } from '@cephwire/commands/internal/cli'
 import { ConMode } from '@cephwire/messenger'
 import { parseFlags, withCephArgs } from '../argparse/flags.js'
 import { builtinCommandNames, isStandaloneCommand } from '../builtin-commands.js'

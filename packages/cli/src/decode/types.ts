@@ -18,13 +18,13 @@ import {
   cephxTicketBlobCodec,
   cryptoKeyCodec,
   entityAuthCodec
-} from '@cephwire/auth/internal'
+} from '@cephwire/auth/internal/cli'
 import * as maps from '@cephwire/maps'
+import { filesystemCodec, poolStatCodec } from '@cephwire/maps/internal'
 import {
   compatSetCodec,
   featureMapCodec,
   featureMapToJson,
-  filesystemCodec,
   healthCheckCodec,
   healthCheckMapCodec,
   healthCheckMapToJson,
@@ -46,12 +46,11 @@ import {
   pgMapDigestToJson,
   pgPoolCodec,
   pgPoolToJson,
-  poolStatCodec,
   poolStatToJson,
   serviceCodec,
   serviceDaemonCodec,
   storeStatfsCodec
-} from '@cephwire/maps/internal'
+} from '@cephwire/maps/internal/cli'
 import { decodeFront, logEntryCodec, messageCodecs } from '@cephwire/messages'
 import { logTag } from '@cephwire/messages/internal'
 import { blob, record, u16, u32, u64, u8 } from '@cephwire/codec/struct'

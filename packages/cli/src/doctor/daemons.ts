@@ -1,5 +1,5 @@
 import { CommandFlag } from '@cephwire/commands/argparse'
-import { UNLISTED_FLAGS } from '@cephwire/commands/internal/argparse'
+import { UNLISTED_FLAGS } from '@cephwire/commands/internal/cli'
 import { shell } from '@cephwire/internal'
 import { fields, list, number, text } from '@cephwire/observe/json'
 import { cut } from '../escape.js'

@@ -1,7 +1,7 @@
-import { loadOptionTable } from '@cephwire/mon-client/internal'
+import { loadOptionTable } from '@cephwire/mon-client/internal/cli'
 import { formatCount, ok, source } from './check.js'
 import type { CephOptions } from '@cephwire/mon-client'
-import type { OptionRow } from '@cephwire/mon-client/internal'
+import type { OptionRow } from '@cephwire/mon-client/internal/cli'
 import type { Check } from './check.js'
 
 /** Options that select the ceph.conf and its sections. Ceph does not count them as settings. */

@@ -1,4 +1,4 @@
-import { formats } from '@cephwire/commands/internal'
+import { formats } from '@cephwire/commands/internal/cli'
 import { msModes, spellings } from '../argparse/flags.js'
 import { flagRow } from './page.js'
 import type { FlagName } from '../argparse/flags.js'

@@ -1,6 +1,6 @@
 import { CommandFlag, prefixOf } from '@cephwire/commands/argparse'
 import type { ArgValue, CommandDescription } from '@cephwire/commands/argparse'
-import type { CommandObject } from '@cephwire/commands/internal/argparse'
+import type { CommandObject } from '@cephwire/commands/internal/cli'
 
 /*
   Allowlist of the commands that an AI assistant may run. No other file makes this decision.

@@ -1,6 +1,6 @@
 import { fields, list, text } from '@cephwire/observe/json'
-import { commandToJson } from '@cephwire/commands/internal/argparse'
-import type { CommandObject } from '@cephwire/commands/internal/argparse'
+import { commandToJson } from '@cephwire/commands/internal/cli'
+import type { CommandObject } from '@cephwire/commands/internal/cli'
 import type { MonClient } from '@cephwire/mon-client'
 
 /**

@@ -2,7 +2,7 @@
   Entry point of a tool: `rados`, `rbd` or `cephfs`. The tools share the code in this folder.
 */
 import { CephError } from '@cephwire/codec'
-import { splitCephArgs } from '@cephwire/mon-client/internal'
+import { splitCephArgs } from '@cephwire/mon-client/internal/cli'
 import { ExitCode, failureOf, isInvalidOption, UsageError } from '../errors.js'
 import { printStderr, write } from '../io.js'
 import { version } from '../version.js'

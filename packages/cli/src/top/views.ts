@@ -1,4 +1,4 @@
-import { parseCephJson } from '@cephwire/mon-client/internal'
+import { parseCephJson } from '@cephwire/mon-client/internal/cli'
 import { clipLine, paint, span } from '../terminal/span.js'
 import { table } from '../terminal/table.js'
 import { isConfirmed, withLastKnown, withoutGreen, keysLine, escapedSpan } from './layout.js'

@@ -9,12 +9,13 @@ import {
   monMapToJson,
   monsByRank
 } from '@cephwire/maps'
-import { filesystemCodec, mdsInfoToJson, serviceDaemonCodec } from '@cephwire/maps/internal'
+import { filesystemCodec } from '@cephwire/maps/internal'
+import { mdsInfoToJson, serviceDaemonCodec } from '@cephwire/maps/internal/cli'
 import { fields, list, text } from '@cephwire/observe/json'
 import { stringify } from '../escape.js'
 import type { Json } from '@cephwire/codec'
 import type { FsMap, MdsInfo, MgrMap, MonMap, OsdMap, OsdMapDiff, ServiceMap } from '@cephwire/maps'
-import type { ServiceDaemon } from '@cephwire/maps/internal'
+import type { ServiceDaemon } from '@cephwire/maps/internal/cli'
 
 /*
   Human-readable differences between two epochs of a map. If there is no previous map, the whole map is described.

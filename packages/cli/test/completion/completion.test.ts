@@ -1,6 +1,6 @@
 import { run } from '@cephwire/cli'
 import { expect } from 'chai'
-import { parseCephArgs } from '@cephwire/mon-client/internal'
+import { parseCephArgs } from '@cephwire/mon-client/internal/cli'
 import { parseFlags, spellings } from '../../src/argparse/flags.js'
 import { printCandidates } from '../../src/completion/completion.js'
 import { namesOf } from '../../src/completion/names.js'

@@ -1,7 +1,7 @@
 import { run } from '@cephwire/cli'
 import { encode, entityAddrvecCodec, parseEntityAddrvec, uuidCodec } from '@cephwire/codec'
 import { CryptoKey } from '@cephwire/auth'
-import { cryptoKeyCodec } from '@cephwire/auth/internal'
+import { cryptoKeyCodec } from '@cephwire/auth/internal/cli'
 import { logEntryCodec, MMonCommand } from '@cephwire/messages'
 import { expect } from 'chai'
 import { temporaryDirectory } from '../support/files.js'

@@ -9,7 +9,7 @@ import {
   cephxServiceTicketInfoCodec,
   cryptoKeyCodec,
   entityAuthCodec
-} from '@cephwire/auth/internal'
+} from '@cephwire/auth/internal/cli'
 import {
   decode,
   encode,
@@ -20,7 +20,8 @@ import {
   TrailingBytesError
 } from '@cephwire/codec'
 import * as maps from '@cephwire/maps'
-import { filesystemCodec, objectStatCollectionCodec, poolStatCodec } from '@cephwire/maps/internal'
+import { filesystemCodec, poolStatCodec } from '@cephwire/maps/internal'
+import { objectStatCollectionCodec } from '@cephwire/maps/internal/cli'
 import { MMonCommand, MOSDBackoff, MOSDOp, MOSDOpReply, objectLocatorCodec } from '@cephwire/messages'
 import { hobjectCodec } from '@cephwire/messages/internal/osd-ops'
 import { expect } from 'chai'

@@ -1,20 +1,19 @@
 import { readFileSync } from 'node:fs'
 import { decode, encode, fromHex } from '@cephwire/codec'
 import * as maps from '@cephwire/maps'
+import { filesystemCodec, poolStatCodec } from '@cephwire/maps/internal'
 import {
   compatSetCodec,
-  filesystemCodec,
   mdsInfoCodec,
   mgrModuleInfoCodec,
   mgrModuleOptionCodec,
   objectStatCollectionCodec,
   objectStatSumCodec,
   pgPoolCodec,
-  poolStatCodec,
   serviceCodec,
   serviceDaemonCodec,
   storeStatfsCodec
-} from '@cephwire/maps/internal'
+} from '@cephwire/maps/internal/cli'
 import { expect } from 'chai'
 import { decodableTypes } from '../../src/decode/types.js'
 import { stringify } from '../../src/escape.js'

@@ -2,7 +2,7 @@ import { resolveConfig } from '@cephwire/mon-client'
 import { expect } from 'chai'
 import { checkMonHost } from '../../src/doctor/mon-host.js'
 import type { MonClientOptions } from '@cephwire/mon-client'
-import type { DnsSrvOptions } from '@cephwire/mon-client/internal'
+import type { DnsSrvOptions } from '@cephwire/mon-client/internal/cli'
 import type { Check } from '../../src/doctor/check.js'
 
 const none = { lookup: () => Promise.reject(Object.assign(new Error('no'), { code: 'ENOTFOUND' })) }

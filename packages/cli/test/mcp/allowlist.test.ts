@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { parseDescriptions, prefixOf } from '@cephwire/commands/argparse'
-import { validateCommand } from '@cephwire/commands/internal/argparse'
+import { validateCommand } from '@cephwire/commands/internal/cli'
 import { newestRelease, releases } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
 import { isPermitted, permit } from '../../src/mcp/allowlist.js'

@@ -1,6 +1,6 @@
 import { parseEntityAddr } from '@cephwire/codec'
 import { createMonMap, createOsdMap, diffOsdMaps, fsMapCodec, serviceMapCodec } from '@cephwire/maps'
-import { mdsInfoCodec, serviceDaemonCodec } from '@cephwire/maps/internal'
+import { mdsInfoCodec, serviceDaemonCodec } from '@cephwire/maps/internal/cli'
 import { expect } from 'chai'
 import { healthChanges } from '../../src/watch/health.js'
 import { kvChanges, kvToJson } from '../../src/watch/kinds.js'
@@ -17,7 +17,7 @@ import {
   configChanges
 } from '../../src/watch/map-changes.js'
 import type { FsMap, MdsInfo, MgrMap, MonMap, ServiceMap } from '@cephwire/maps'
-import type { ServiceDaemon } from '@cephwire/maps/internal'
+import type { ServiceDaemon } from '@cephwire/maps/internal/cli'
 import type { Health } from '@cephwire/mon-client'
 
 const FSID = '4180c1ff-6a1d-46f0-9360-a2e085628383'

@@ -1,11 +1,3 @@
 // For the other packages of Cephwire. Not part of the public API.
-export { ArgumentError, commandToJson } from './arg-type.js'
-export type { CommandObject } from './arg-type.js'
-export { withNames } from './complete.js'
-export { parseDescriptions, UNLISTED_FLAGS } from './descriptions.js'
-export { findCommand, validateCommand } from './find-command.js'
-export type { FoundCommand } from './find-command.js'
-export { cephName } from './names.js'
+export { parseDescriptions } from './descriptions.js'
 export { descriptionsOf, resolveCommand } from './resolve-command.js'
-export { shellWords } from './shell-words.js'
-export { commandList } from './usage.js'

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { commandToJson } from '@cephwire/commands/internal/argparse'
+import { commandToJson } from '@cephwire/commands/internal/cli'
 
 describe('commandToJson()', () => {
   it('commandToJson() keeps 64-bit integers exact and writes floats with a fraction', () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { complete, parseDescriptions } from '@cephwire/commands/argparse'
-import { withNames } from '@cephwire/commands/internal/argparse'
+import { withNames } from '@cephwire/commands/internal/cli'
 import { descriptionsOf } from '../support/descriptions.js'
 
 const reef = descriptionsOf('reef')

@@ -4,7 +4,7 @@
 */
 import { expect } from 'chai'
 import { CommandFlag, usageOf } from '@cephwire/commands/argparse'
-import { validateCommand } from '@cephwire/commands/internal/argparse'
+import { validateCommand } from '@cephwire/commands/internal/cli'
 import { callByName, callByPosition, invalidValue, seeded } from '../support/calls.js'
 import { descriptionsOf } from '../support/descriptions.js'
 import type { CommandDescription } from '@cephwire/commands/argparse'

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { parseDescriptions } from '@cephwire/commands/argparse'
-import { validateCommand } from '@cephwire/commands/internal/argparse'
+import { validateCommand } from '@cephwire/commands/internal/cli'
 
 describe('parseDescriptions()', () => {
   for (const text of ['', '[]', '1', '{"cmd1":1}', '{"cmd1":{}}', '{"cmd1":{"sig":[{}]}}', '{"cmd1":{"sig":[null]}}']) {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { validateCommand } from '@cephwire/commands/internal/argparse'
+import { validateCommand } from '@cephwire/commands/internal/cli'
 import { didYouMean } from '../../src/argparse/find-command.js'
 import { descriptionsOf } from '../support/descriptions.js'
 

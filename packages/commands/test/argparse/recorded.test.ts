@@ -4,7 +4,7 @@
 */
 import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
-import { commandToJson, validateCommand } from '@cephwire/commands/internal/argparse'
+import { commandToJson, validateCommand } from '@cephwire/commands/internal/cli'
 import { descriptionsOf } from '../support/descriptions.js'
 
 interface Outcome {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { shellWords } from '@cephwire/commands/internal/argparse'
+import { shellWords } from '@cephwire/commands/internal/cli'
 
 describe('shellWords()', () => {
   const lines = [

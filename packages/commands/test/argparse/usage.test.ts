@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { parseDescriptions } from '@cephwire/commands/argparse'
-import { commandList } from '@cephwire/commands/internal/argparse'
+import { commandList } from '@cephwire/commands/internal/cli'
 import { wrap } from '../../src/argparse/usage.js'
 
 const descriptions = parseDescriptions(

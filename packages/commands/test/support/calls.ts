@@ -1,5 +1,5 @@
 import type { ArgDesc, ArgValue } from '@cephwire/commands/argparse'
-import type { CommandObject } from '@cephwire/commands/internal/argparse'
+import type { CommandObject } from '@cephwire/commands/internal/cli'
 
 /** Seeded pseudo-random generator that returns an integer below `n`. */
 export type Pick = (n: number) => number

@@ -1,6 +1,6 @@
 import { CodecError, decode, encode, fromHex, toHex } from '@cephwire/codec'
 import { fsMapUserCodec } from '@cephwire/maps'
-import { compatSetCodec } from '@cephwire/maps/internal'
+import { compatSetCodec } from '@cephwire/maps/internal/cli'
 import { expect } from 'chai'
 import { itHandlesCorruption } from '../support/hostile.js'
 import { checkRoundTrip } from '../support/round-trip.js'

@@ -8,7 +8,8 @@ import {
   toHex
 } from '@cephwire/codec'
 import { fsMapCodec, fsMapToJson } from '@cephwire/maps'
-import { filesystemCodec, mirrorInfoCodec } from '@cephwire/maps/internal'
+import { filesystemCodec } from '@cephwire/maps/internal'
+import { mirrorInfoCodec } from '@cephwire/maps/internal/cli'
 import { parseJson } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'

@@ -1,6 +1,6 @@
 import { CEPH_FEATURES_ALL, decode, encode, fromHex, toHex } from '@cephwire/codec'
 import { MdsMapFlag, MdsState, mdsMapCodec, mdsMapToJson, mdsStateName, cephFsFeatureNames } from '@cephwire/maps'
-import { mdsInfoCodec } from '@cephwire/maps/internal'
+import { mdsInfoCodec } from '@cephwire/maps/internal/cli'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'
 import { expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'

@@ -1,6 +1,6 @@
 import { pgIdCodec } from '@cephwire/codec'
 import { osdMapCodec, osdMapIncrementalCodec } from '@cephwire/maps'
-import { osdInfoCodec, osdXinfoCodec, pgPoolCodec } from '@cephwire/maps/internal'
+import { osdInfoCodec, osdXinfoCodec, pgPoolCodec } from '@cephwire/maps/internal/cli'
 import { describeCorpus, erase } from '../support/corpus.js'
 
 describeCorpus({

@@ -8,7 +8,7 @@ import {
   osdMapCodec,
   osdMapIncrementalCodec
 } from '@cephwire/maps'
-import { pgPoolCodec } from '@cephwire/maps/internal'
+import { pgPoolCodec } from '@cephwire/maps/internal/cli'
 import { expect } from 'chai'
 import { LARGE_INPUT_BYTES, expectBoundedDecode } from '../support/hostile.js'
 import { dumpBytes } from './support.js'

@@ -10,7 +10,7 @@ import {
   osdMapIncrementalCodec,
   osdMapToJson
 } from '@cephwire/maps'
-import { osdInfoCodec, osdXinfoCodec } from '@cephwire/maps/internal'
+import { osdInfoCodec, osdXinfoCodec } from '@cephwire/maps/internal/cli'
 import { createRandom } from '@cephwire/testing/random'
 import { expect } from 'chai'
 import { itHandlesCorruption } from '../support/hostile.js'

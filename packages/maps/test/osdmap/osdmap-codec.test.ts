@@ -24,7 +24,7 @@ import {
   OsdState,
   osdStateNames
 } from '@cephwire/maps'
-import { osdInfoCodec, osdXinfoCodec } from '@cephwire/maps/internal'
+import { osdInfoCodec, osdXinfoCodec } from '@cephwire/maps/internal/cli'
 import { expect } from 'chai'
 import { acceptedTruncations, checkRoundTrip } from '../support/round-trip.js'
 import { dumpBytes, readChain, releases } from './support.js'

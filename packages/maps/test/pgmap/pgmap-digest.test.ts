@@ -9,7 +9,7 @@ import {
   toHex
 } from '@cephwire/codec'
 import { PgState, pgStateName } from '@cephwire/maps'
-import { osdStatCodec, pgMapDigestCodec, pgMapDigestToJson } from '@cephwire/maps/internal'
+import { osdStatCodec, pgMapDigestCodec, pgMapDigestToJson } from '@cephwire/maps/internal/cli'
 import { parseJson } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { describeCorpus, erase } from '../support/corpus.js'

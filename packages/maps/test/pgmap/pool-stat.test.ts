@@ -1,5 +1,6 @@
 import { CEPH_FEATURES_ALL, CephFeature, CodecError, decode, encode, fromHex, toHex } from '@cephwire/codec'
-import { objectStatCollectionCodec, objectStatSumCodec, poolStatCodec, poolStatToJson } from '@cephwire/maps/internal'
+import { poolStatCodec } from '@cephwire/maps/internal'
+import { objectStatCollectionCodec, objectStatSumCodec, poolStatToJson } from '@cephwire/maps/internal/cli'
 import { parseJson } from '@cephwire/testing/encoding'
 import { expect } from 'chai'
 import { LARGE_INPUT_BYTES, expectBoundedDecode, itHandlesCorruption } from '../support/hostile.js'

@@ -5,7 +5,7 @@ import {
   healthMuteCodec,
   pgMapDigestCodec,
   pgMapDigestToJson
-} from '@cephwire/maps/internal'
+} from '@cephwire/maps/internal/cli'
 import { until } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
@@ -13,7 +13,7 @@ import { healthMutesCodec } from '../support/health-mutes.js'
 import { cephJson, lastReports, stored } from '../support/real.js'
 import { checkRoundTrip } from '../support/round-trip.js'
 import type { Json } from '@cephwire/codec/struct'
-import type { healthCheckCodec } from '@cephwire/maps/internal'
+import type { healthCheckCodec } from '@cephwire/maps/internal/cli'
 import type { PgMapDigestJson } from '@cephwire/maps/json'
 
 type Report = PgMapDigestJson & { readonly mgrstat_last_committed?: number }

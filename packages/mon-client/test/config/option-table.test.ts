@@ -1,4 +1,4 @@
-import { loadOptionTable } from '@cephwire/mon-client/internal'
+import { loadOptionTable } from '@cephwire/mon-client/internal/cli'
 import { expect } from 'chai'
 import { createOptionTable } from '../../src/config/option-table.js'
 

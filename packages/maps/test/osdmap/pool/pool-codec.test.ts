@@ -1,6 +1,7 @@
 import { CEPH_FEATURES_ALL, CephFeature, CodecError, decode, encode, LimitError, toHex } from '@cephwire/codec'
 import { createPgPool, decodeOsdMap, PoolFlag, poolFlagNames, PoolType } from '@cephwire/maps'
-import { pgPoolCodec, pgPoolToJson, poolOptNames } from '@cephwire/maps/internal'
+import { poolOptNames } from '@cephwire/maps/internal'
+import { pgPoolCodec, pgPoolToJson } from '@cephwire/maps/internal/cli'
 import { expect } from 'chai'
 import { itHandlesCorruption } from '../../support/hostile.js'
 import { checkRoundTrip } from '../../support/round-trip.js'

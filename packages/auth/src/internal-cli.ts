@@ -1,0 +1,19 @@
+// For the program, which is bundled from the sources. This entry point is not built.
+export { cryptoKeyCodec } from './crypto-key.js'
+export {
+  authCapsInfoCodec,
+  authTicketCodec,
+  cephxAuthenticateCodec,
+  cephxAuthorizeChallengeCodec,
+  cephxAuthorizeCodec,
+  cephxAuthorizeReplyCodec,
+  cephxChallengeBlobCodec,
+  cephxRequestHeaderCodec,
+  cephxResponseHeaderCodec,
+  cephxServerChallengeCodec,
+  cephxServiceTicketCodec,
+  cephxServiceTicketInfoCodec,
+  cephxServiceTicketRequestCodec,
+  cephxTicketBlobCodec,
+  entityAuthCodec
+} from './cephx/structs.js'

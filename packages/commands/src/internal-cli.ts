@@ -1,0 +1,11 @@
+// For the program, which is bundled from the sources. This entry point is not built.
+export { formats } from './command.js'
+export { ArgumentError, commandToJson } from './argparse/arg-type.js'
+export type { CommandObject } from './argparse/arg-type.js'
+export { withNames } from './argparse/complete.js'
+export { UNLISTED_FLAGS } from './argparse/descriptions.js'
+export { findCommand, validateCommand } from './argparse/find-command.js'
+export type { FoundCommand } from './argparse/find-command.js'
+export { cephName } from './argparse/names.js'
+export { shellWords } from './argparse/shell-words.js'
+export { commandList } from './argparse/usage.js'
