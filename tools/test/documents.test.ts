@@ -1,4 +1,5 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
+import { posix } from 'node:path'
 import { expect } from 'chai'
 import { documentsOf, installedBy, packagesOf, programsOf } from '@cephwire/testing/examples'
 
@@ -25,16 +26,42 @@ describe('installation instructions', () => {
   }
 })
 
+/** Returns the text of a page without its code blocks. */
+const proseOf = (page: string): string => read(page).replaceAll(/^```[^]*?^```$/gm, '')
+
+/** Returns the anchors that GitHub gives to the headings of a page, or of the README of a folder. */
+function anchorsOf(path: string): string[] {
+  const headings = proseOf(path.endsWith('.md') ? path : `${path}/README.md`).match(/(?<=^#+ ).*/gm) ?? []
+  return headings.map(heading =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\w -]/g, '')
+      .replaceAll(' ', '-')
+  )
+}
+
 describe('links', () => {
+  const packages = packageNames.map(name => `packages/${name}/`)
+  const pages = ['./', 'docs/', 'docs/adr/', 'docs/recipes/', ...packages].flatMap(pagesIn)
+
   it('every relative link of a document leads to a file', () => {
-    const packages = packageNames.map(name => `packages/${name}/`)
-    const pages = ['./', 'docs/', 'docs/adr/', 'docs/recipes/', ...packages].flatMap(pagesIn)
     const links = pages.flatMap(page => {
-      const prose = read(page).replaceAll(/^```[^]*?^```$/gm, '')
-      const targets = prose.match(/(?<=\]\(|^\[[^\]]+\]: | src(?:set)?=")[\w.][\w./-]*(?=[#)"]|$)/gm) ?? []
+      const targets = proseOf(page).match(/(?<=\]\(|^\[[^\]]+\]: | src(?:set)?=")[\w.][\w./-]*(?=[#)"]|$)/gm) ?? []
       return targets.map(target => ({ page, target }))
     })
     expect(links).to.have.length.above(100)
     expect(links.filter(({ page, target }) => !existsSync(new URL(target, new URL(page, root))))).to.deep.equal([])
+  })
+
+  it('every relative link to a section leads to a heading', () => {
+    const links = pages.flatMap(page =>
+      Array.from(proseOf(page).matchAll(/(?:\]\(|^\[[^\]]+\]: )([\w./-]*)#([\w-]+)/gm), ([, target, anchor]) => ({
+        page,
+        path: target === '' ? page : posix.join(posix.dirname(page), target!),
+        anchor: anchor!
+      }))
+    )
+    expect(links).to.have.length.above(100)
+    expect(links.filter(({ path, anchor }) => !anchorsOf(path).includes(anchor))).to.deep.equal([])
   })
 })
