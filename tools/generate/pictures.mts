@@ -1,5 +1,5 @@
 /*
-  Takes the pictures of README.md, of `cephwire top` and of the page of `cephwire serve`, with a real cluster:
+  Takes the pictures in docs/pictures, of `cephwire top` and of the page of `cephwire serve`, with a real cluster:
 
     node tools/run.mjs generate/pictures.mts
 

@@ -13,15 +13,19 @@ const markdownIn = folder =>
     .filter(name => name.endsWith('.md'))
     .map(name => join(folder, name))
 
+/** The guides with which a new user begins. */
+const FIRST_GUIDES = ['docs/README.md', 'docs/getting-started.md']
+const packagePages = readdirSync(join(root, 'packages'))
+  .flatMap(name => markdownIn(`packages/${name}`))
+  .filter(path => !path.endsWith('CHANGELOG.md') && !path.startsWith('packages/internal/'))
+const designs = packagePages.filter(path => path.endsWith('DESIGN.md'))
+
 /** The pages of the site, by their group in the navigation. */
 const groups = {
-  Guides: markdownIn('docs'),
+  Guides: [...new Set([...FIRST_GUIDES, ...markdownIn('docs')])],
   Recipes: markdownIn('docs/recipes'),
-  Packages: readdirSync(join(root, 'packages'))
-    .filter(name => name !== 'internal' && name !== 'cli')
-    .flatMap(name => markdownIn(`packages/${name}`))
-    .filter(path => !path.endsWith('CHANGELOG.md')),
-  Project: ['ARCHITECTURE.md', 'CONTRIBUTING.md', 'SECURITY.md', ...markdownIn('docs/adr')]
+  Packages: packagePages.filter(path => !designs.includes(path)),
+  Project: ['ARCHITECTURE.md', 'CONTRIBUTING.md', 'SECURITY.md', ...designs, ...markdownIn('docs/adr')]
 }
 const pages = new Set(['README.md', ...Object.values(groups).flat()])
 
