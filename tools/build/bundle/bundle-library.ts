@@ -60,10 +60,9 @@ const sharedMain = (entries: readonly string[]): Plugin => ({
   name: 'shared main chunk',
   setup(build) {
     const main = entries[0]!
-    build.onResolve({ filter: /^cephwire:main$/ }, () => ({ path: main, sideEffects: true }))
     build.onLoad({ filter: /\.ts$/ }, ({ path }) =>
       path !== main && entries.includes(path)
-        ? { contents: `${readFileSync(path, 'utf8')}import 'cephwire:main'\n`, loader: 'ts' }
+        ? { contents: `${readFileSync(path, 'utf8')}export {} from ${JSON.stringify(main)}\n`, loader: 'ts' }
         : undefined
     )
   }
