@@ -45,7 +45,7 @@ async function dispatch(argv: readonly string[], io: Io): Promise<number> {
     return (await import('./completion/completion.js')).runCompletion(argv.slice(1), io)
   }
   const standalone = await findStandaloneCommand(argv)
-  return standalone === undefined ? runWithCephFlags(asText(argv), io) : runStandaloneCommand(standalone, io)
+  return standalone === undefined ? runWithCephFlags(argv, io) : runStandaloneCommand(standalone, io)
 }
 
 /** Replaces the bytes of arguments that are not UTF-8 with U+FFFD, as Node does. Only `rbd` and `cephfs` can use such bytes. */
@@ -86,6 +86,9 @@ async function runStandaloneCommand({ name, argv }: StandaloneInvocation, io: Io
 
 /** Runs a command line that uses the global `ceph` flags: a cluster command, or a built-in command such as `top`. */
 async function runWithCephFlags(argv: readonly string[], io: Io): Promise<number> {
+  // A byte that is not UTF-8 arrives as a lone surrogate. The error omits the argument, which may be a secret.
+  const invalid = argv.findIndex(arg => /\p{Surrogate}/u.test(arg))
+  if (invalid >= 0) throw new UsageError(`argument ${invalid + 1} is not UTF-8 text: if it is Latin-1, convert it`)
   const flags = parseFlags(withCephArgs(argv, io.env['CEPH_ARGS']))
   if (flags.version) {
     await write(io.stdout, `cephwire version ${version()}\n`)

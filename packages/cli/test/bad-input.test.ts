@@ -1,5 +1,7 @@
 import { createServer } from 'node:net'
+import { dirname } from 'node:path'
 import { run } from '@cephwire/cli'
+import { createTestMonitor } from '@cephwire/test-monitor'
 import { ownTime } from '@cephwire/testing/time'
 import { expect } from 'chai'
 import { temporaryDirectory } from './support/files.js'
@@ -113,6 +115,20 @@ describe('an invalid command line', () => {
       expect(io.stderr.text()).to.not.include(KEY)
     })
   }
+
+  it('an argument with a Latin-1 byte is a usage error, whereas U+FFFD and an emoji reach the monitor', async () => {
+    const cluster = await createTestMonitor()
+    try {
+      const create = ['-c', await cluster.writeConf(dirname(file('ceph.conf'))), 'osd', 'pool', 'create']
+      const io = fakeIo()
+      expect(await run([...create, 'caf\udce9'], io)).to.equal(2)
+      expect(io.stderr.text()).to.include('argument 6 is not UTF-8')
+      expect(await run([...create, '\ufffd\u{1f419}'], fakeIo())).to.equal(0)
+      expect(cluster.state.osdmap.pools.map(({ name }) => name)).to.deep.equal(['\ufffd\u{1f419}'])
+    } finally {
+      await cluster.destroy()
+    }
+  })
 
   it('--id in CEPH_ARGS overrides --id on the command line, as with ceph', async () => {
     const io = fakeIo({ env: { CEPH_ARGS: `-f json --id x` } })
