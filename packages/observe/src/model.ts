@@ -268,7 +268,7 @@ export const isMajority = (count: number, total: number): boolean => count > tot
 
 /**
  * Returns the reason why the model is stale, such as `no quorum: mon.a is probing`, or undefined if it is current. The model is
- * stale once the last health report is {@link STALE_AFTER_MS} ms old, or this host has just lost the majority of the monitors.
+ * stale once the last health report is {@link STALE_AFTER_MS} ms old, or while its quorum is in doubt because pings reach no majority.
  * An open session is not enough: a monitor whose main thread hangs still acks keepalives.
  */
 export function staleReason(model: ClusterModel): string | undefined {
