@@ -59,8 +59,10 @@ describeWith('observe below a path of nginx', [program('nginx'), program('promet
       () => server.close().closeAllConnections()
     )
     await once(server, 'listening')
-    const readme = readFileSync(new URL('../../packages/observe/README.md', import.meta.url), 'utf8')
-    const location = /`(location .*)`/.exec(readme)![1]!.replace('9284', String((server.address() as AddressInfo).port))
+    const reference = readFileSync(new URL('../../packages/observe/REFERENCE.md', import.meta.url), 'utf8')
+    const location = /`(location .*)`/
+      .exec(reference)![1]!
+      .replace('9284', String((server.address() as AddressInfo).port))
     proxy = `127.0.0.1:${(await freePorts(1))[0]!}`
     const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
       .map(name => `${name}_temp_path ${name};`)
