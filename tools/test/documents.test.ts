@@ -65,3 +65,26 @@ describe('links', () => {
     expect(links.filter(({ path, anchor }) => !anchorsOf(path).includes(anchor))).to.deep.equal([])
   })
 })
+
+describe('lengths', () => {
+  /** Counts words as `wc -w` does. */
+  const wordsOf = (pages: readonly string[]): number => pages.map(read).join('\n').match(/\S+/g)!.length
+
+  it('the README of each package has at most 700 words', () => {
+    const readmes = packageNames
+      .flatMap(name => pagesIn(`packages/${name}/`))
+      .filter(page => page.endsWith('/README.md'))
+    expect(readmes).to.have.length.above(10)
+    expect(readmes.filter(page => wordsOf([page]) > 700)).to.deep.equal([])
+  })
+
+  it('the README, those of the four layers and the guides for a new user have at most 12,000 words', () => {
+    const layers = ['codec', 'messenger', 'auth', 'mon-client'].map(name => `packages/${name}/README.md`)
+    const section = read('docs/README.md')
+      .split(/^## /m)
+      .find(text => text.startsWith('For a new user'))!
+    const firstGuides = Array.from(section.matchAll(/\]\((.+?)\)/g), ([, name]) => `docs/${name}`)
+    expect(firstGuides).to.include('docs/getting-started.md')
+    expect(wordsOf(['README.md', ...layers, ...firstGuides])).to.be.at.most(12_000)
+  })
+})
