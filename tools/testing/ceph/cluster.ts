@@ -252,7 +252,11 @@ class RealCluster implements Cluster {
   async rados(args: readonly string[], options: RunOptions = {}): Promise<Finished> {
     // Files in the cluster's directory have another path in a chroot.
     const words = args.map(word => word.replace(this.#home.host, this.#home.inner))
-    const finished = await run(this.#home.command('rados', ...words), options)
+    let finished = await run(this.#home.command('rados', ...words), options)
+    // After its usage, `rados` calls exit() while the threads of its connection run, and can hang or crash there. It has changed nothing.
+    if (finished.code > 128 && finished.stderr.includes('usage: rados')) {
+      finished = await run(this.#home.command('rados', ...words), options)
+    }
     // Pacific's `rados --striper` sometimes crashes at exit, after its work is done. Only the output before the crash
     // counts.
     const crash = finished.stderr.search(/\*\*\* Caught|terminate called|pure virtual/)
