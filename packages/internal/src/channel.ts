@@ -1,5 +1,3 @@
-import { toBuffer } from './buffers.js'
-import { ByteReader } from './byte-reader.js'
 import { timers } from './timers.js'
 import type { Duplex } from 'node:stream'
 
@@ -15,7 +13,8 @@ export class EndOfStream extends Error {}
  */
 export class Channel {
   readonly #socket: Duplex
-  readonly #reader = new ByteReader(() => this.#receive())
+  /** Bytes that have been received but not yet consumed. */
+  #buffered: Buffer = Buffer.alloc(0)
   #wake: (() => void) | undefined
 
   constructor(socket: Duplex) {
@@ -30,9 +29,16 @@ export class Channel {
    * @throws EndOfStream
    */
   async read(length: number): Promise<Buffer> {
-    const bytes = this.#reader.readBuffered(length) ?? (await this.#reader.take(length))
+    if (length > 0 && this.#buffered.length === 0) await this.#receive()
     if (this.#socket.destroyed) throw new EndOfStream()
-    return toBuffer(bytes)
+    if (length <= this.#buffered.length) return this.#take(length)
+    const bytes = Buffer.allocUnsafe(length)
+    let filled = this.#take(length).copy(bytes)
+    while (filled < length) {
+      await this.#receive()
+      filled += this.#take(length - filled).copy(bytes, filled)
+    }
+    return bytes
   }
 
   /**
@@ -52,11 +58,20 @@ export class Channel {
     })
   }
 
-  async #receive(): Promise<Buffer> {
+  #take(maxLength: number): Buffer {
+    const bytes = this.#buffered.subarray(0, maxLength)
+    this.#buffered = this.#buffered.subarray(bytes.length)
+    return bytes
+  }
+
+  async #receive(): Promise<void> {
     for (;;) {
       if (this.#socket.destroyed || this.#socket.readableEnded) throw new EndOfStream()
       const chunk = this.#socket.read() as Buffer | null
-      if (chunk !== null) return chunk
+      if (chunk !== null) {
+        this.#buffered = chunk
+        return
+      }
       await new Promise<void>(resolve => (this.#wake = resolve))
     }
   }
