@@ -1,3 +1,5 @@
+import { toBuffer } from './buffers.js'
+import { ByteReader } from './byte-reader.js'
 import { timers } from './timers.js'
 import type { Duplex } from 'node:stream'
 
@@ -13,8 +15,7 @@ export class EndOfStream extends Error {}
  */
 export class Channel {
   readonly #socket: Duplex
-  /** Bytes that have been received but not yet consumed. */
-  #buffered: Buffer = Buffer.alloc(0)
+  readonly #reader = new ByteReader(() => this.#receive())
   #wake: (() => void) | undefined
 
   constructor(socket: Duplex) {
@@ -29,16 +30,9 @@ export class Channel {
    * @throws EndOfStream
    */
   async read(length: number): Promise<Buffer> {
-    if (length > 0 && this.#buffered.length === 0) await this.#receive()
+    const bytes = this.#reader.readBuffered(length) ?? (await this.#reader.take(length))
     if (this.#socket.destroyed) throw new EndOfStream()
-    if (length <= this.#buffered.length) return this.#take(length)
-    const bytes = Buffer.allocUnsafe(length)
-    let filled = this.#take(length).copy(bytes)
-    while (filled < length) {
-      await this.#receive()
-      filled += this.#take(length - filled).copy(bytes, filled)
-    }
-    return bytes
+    return toBuffer(bytes)
   }
 
   /**
@@ -58,20 +52,11 @@ export class Channel {
     })
   }
 
-  #take(maxLength: number): Buffer {
-    const bytes = this.#buffered.subarray(0, maxLength)
-    this.#buffered = this.#buffered.subarray(bytes.length)
-    return bytes
-  }
-
-  async #receive(): Promise<void> {
+  async #receive(): Promise<Buffer> {
     for (;;) {
       if (this.#socket.destroyed || this.#socket.readableEnded) throw new EndOfStream()
       const chunk = this.#socket.read() as Buffer | null
-      if (chunk !== null) {
-        this.#buffered = chunk
-        return
-      }
+      if (chunk !== null) return chunk
       await new Promise<void>(resolve => (this.#wake = resolve))
     }
   }
