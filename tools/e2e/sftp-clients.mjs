@@ -109,7 +109,7 @@ async function testsOf(cluster, fileSystem) {
     },
     'git clone and git fsck succeed on an sshfs mount, and the clone is intact without the mount': async () => {
       await sh(`${documented('sshfs ')} >/dev/null 2>&1; trap 'fusermount3 -uz mountpoint' EXIT
-        git init -q origin; cp -r "${root}/docs" "${root}/packages/fs/src" origin; git -C origin add .
+        git init -q origin; cp -r "${root}"/docs/{adr,recipes,*.md} "${root}/packages/fs/src" origin; git -C origin add .
         git -C origin -c user.name=Test -c user.email=test@example.org commit -qm files
         git clone -q origin mountpoint/clone; git -C mountpoint/clone fsck --full --strict
         test -z "$(git -C mountpoint/clone status --porcelain)"
