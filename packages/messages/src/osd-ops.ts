@@ -126,20 +126,6 @@ export const ChecksumType = { XxHash32: 0, XxHash64: 1, Crc32c: 2 } as const
  */
 export const checksumUnion = record({ offset: u64, length: u64, chunkSize: u32, type: u8 })
 
-/** Flags of CEPH_OSD_OP_SETALLOCHINT (`CEPH_OSD_ALLOC_HINT_FLAG_*`). */
-export const AllocHintFlag = {
-  SequentialWrite: 1,
-  RandomWrite: 2,
-  SequentialRead: 4,
-  RandomRead: 8,
-  AppendOnly: 16,
-  Immutable: 32,
-  ShortLived: 64,
-  LongLived: 128,
-  Compressible: 256,
-  Incompressible: 512,
-  Log: 1024
-} as const
 export const allocHintUnion = record({ expectedObjectSize: u64, expectedWriteSize: u64, flags: u32 })
 
 /**

@@ -3,9 +3,9 @@
 */
 import { formatEntityName, Reader } from '@cephwire/codec'
 import { dumpInt, entityAddrToJson } from '@cephwire/codec/internal'
-import { hashInfoCodec, objectInfoCodec, snapSetCodec } from '@cephwire/messages/internal/osd-ops'
+import { hashInfoCodec, objectInfoCodec, snapSetCodec } from '@cephwire/messages/internal/cli'
 import { formatLocal } from '../terminal/units.js'
-import type { ObjectInfo } from '@cephwire/messages/internal/osd-ops'
+import type { ObjectInfo } from '@cephwire/messages/internal/cli'
 
 /** Formats a 32-bit digest as zero-padded hexadecimal: `0x0000002a`. */
 export const hex = (digest: number): string => `0x${digest.toString(16).padStart(8, '0')}`

@@ -1,5 +1,6 @@
 import { encode } from '@cephwire/codec'
-import { hashInfoCodec, NO_SNAP, objectInfoCodec, snapSetCodec } from '@cephwire/messages/internal/osd-ops'
+import { hashInfoCodec, objectInfoCodec, snapSetCodec } from '@cephwire/messages/internal/cli'
+import { NO_SNAP } from '@cephwire/messages/internal/osd-ops'
 import { expect } from 'chai'
 import { objectToJson, snapSetErrorsToJson } from '../../src/rados/inconsistent.js'
 import type { InconsistentObject } from '@cephwire/rados'
