@@ -214,7 +214,7 @@ export const omapRmKeyRangeInput = record({ from: byteString, to: byteString })
 export const omapGetKeysInput = record({ startAfter: byteString, maxReturn: u64 })
 export const omapGetKeysOutput = record({ keys: list(byteString), more: bool })
 export const omapGetValsInput = record({ startAfter: byteString, maxReturn: u64, filterPrefix: byteString })
-export const omapGetValsOutput = record({ values: valuesByKey, more: bool })
+export const omapGetValsOutput = record({ entries: list(record({ key: byteString, value: blob })), more: bool })
 
 /** Output payload of CEPH_OSD_OP_PGNLS: one page of a PG's object listing (`pg_nls_response_t`). */
 export const pgNlsOutput = versioned(

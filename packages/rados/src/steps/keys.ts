@@ -148,13 +148,30 @@ export interface OmapPageOptions<E extends Encoding = undefined> extends OmapKey
   readonly encoding?: E | undefined
 }
 
-export function listOmap<E extends Encoding>(options: OmapPageOptions<E>): Step<OmapPage<E>> {
+export type OmapEntry<E extends Encoding> = readonly [key: string, value: Decoded<E>]
+
+/** Creates a step that reads a page of omap entries as a list, for callers that need no Map. */
+export function listOmapEntries<E extends Encoding>(
+  options: OmapPageOptions<E>
+): Step<{ readonly entries: readonly OmapEntry<E>[]; readonly more: boolean }> {
   const { after: startAfter = '', prefix: filterPrefix = '', limit = OMAP_PAGE_SIZE } = options
   const input = encode(omapGetValsInput, { startAfter, maxReturn: BigInt(limit), filterPrefix })
+  const decoded = decoderOf(options)
   return stepWithOutput(OsdOpCode.OmapGetVals, EMPTY, input, output => {
-    const { values, more } = decode(omapGetValsOutput, output)
-    return { values: decodeValues(values, options), more }
+    const { entries, more } = decode(omapGetValsOutput, output)
+    return { entries: entries.map(({ key, value }) => [key, decoded(value)]), more }
   })
+}
+
+export function listOmap<E extends Encoding>(options: OmapPageOptions<E>): Step<OmapPage<E>> {
+  const step = listOmapEntries(options)
+  return {
+    ...step,
+    read(output, rval) {
+      const { entries, more } = step.read(output, rval)
+      return { values: new Map(entries), more }
+    }
+  }
 }
 
 export function listOmapKeys({

@@ -296,7 +296,7 @@ const steps: Readonly<Record<number, Step>> = {
     const { startAfter, maxReturn, filterPrefix } = decode(omapGetValsInput, input)
     const entries = listedOmap(draft).filter(([key]) => isAfter(key, startAfter) && key.startsWith(filterPrefix))
     const { page, more } = pageOf(entries, maxReturn)
-    return { output: encode(omapGetValsOutput, { values: new Map(page), more }) }
+    return { output: encode(omapGetValsOutput, { entries: page.map(([key, value]) => ({ key, value })), more }) }
   },
   [OsdOpCode.OmapGetHeader]: draft => ({ output: visibleOmap(draft).omapHeader }),
   [OsdOpCode.OmapGetValsByKeys](draft, { input }) {
