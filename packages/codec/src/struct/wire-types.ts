@@ -257,7 +257,7 @@ export function adapt<T, J>(type: WireType<T, J>, changes: NoInfer<Partial<WireT
   }
 }
 
-/** Most long lists hold u32. They get loops of their own, in which V8 inlines the call: that is twice as fast. */
+/** Most long lists hold u32. They get loops of their own, without a call for each element. */
 const isU32 = (item: SomeWireType): boolean => item === u32
 
 function decodeU32s(r: Reader, count: number): number[] {
@@ -266,11 +266,26 @@ function decodeU32s(r: Reader, count: number): number[] {
   return items
 }
 
+const isU32Value = (value: unknown): boolean => typeof value === 'number' && value === value >>> 0
+
+/** Minimum length of a list of u32 for which a view of the output pays. */
+const MIN_BULK_U32S = 64
+
+/** Writes the elements up to the first that is no u32, and returns their number. */
+function encodeU32s(w: Writer, items: readonly unknown[]): number {
+  let count = 0
+  while (count < items.length && isU32Value(items[count])) count++
+  const start = w.length
+  const bytes = w.zeros(4 * count).finish()
+  const view = new DataView(bytes.buffer, bytes.byteOffset + start)
+  for (let i = 0; i < count; i++) view.setUint32(4 * i, items[i] as number, true)
+  return count
+}
+
 function encodeElements<T>(w: Writer, item: WireType<T>, items: readonly T[], features: Features): void {
-  let i = 0
+  let i = isU32(item) && items.length >= MIN_BULK_U32S ? encodeU32s(w, items) : 0
   try {
-    if (isU32(item)) for (; i < items.length; i++) w.u32(items[i] as number)
-    else for (; i < items.length; i++) item.encode(w, items[i]!, features)
+    for (; i < items.length; i++) item.encode(w, items[i]!, features)
   } catch (error) {
     throw encodingError(error, `[${i}]`)
   }
