@@ -1,5 +1,5 @@
 import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { basename, join, relative } from 'node:path'
 import { build, stop } from 'esbuild'
 import { builtEntries } from '../workspace.mjs'
 import { builtIn } from './built-in.js'
@@ -25,6 +25,9 @@ export async function bundleLibrary(
     out: relative('dist', entry.default).replace(/\.js$/, '')
   }))
   const sources = entryPoints.map(entry => join(directory, entry.in))
+  // Above the client, an entry point such as observe/json must not load the package's peers. The codec is bundled for browsers,
+  // and bundlers drop less of one large chunk.
+  const sharesMain = peerDependencies === undefined && basename(directory) !== 'codec'
   removeStaleOutputs(directory, dist)
   try {
     await build({
@@ -34,8 +37,7 @@ export async function bundleLibrary(
       outdir: dist,
       bundle: true,
       splitting: true,
-      // Above the client, an entry point such as observe/json must not load the package's peers.
-      plugins: peerDependencies === undefined ? [builtIn, sharedMain(sources)] : [builtIn],
+      plugins: sharesMain ? [builtIn, sharedMain(sources)] : [builtIn],
       external: Object.keys({ ...dependencies, ...peerDependencies }).flatMap(name => [name, `${name}/*`]),
       format: 'esm',
       // A CommonJS file stays a file of its own, because an ES module has no require().
