@@ -49,12 +49,12 @@ export function encode<T>(
   } catch (error) {
     throw encodingError(error)
   }
-  const bytes = w.finish().slice()
-  if (bytes.length <= MAX_CACHED_WRITER_BYTES) {
-    w.clear()
-    cachedWriter = w
-  }
-  return bytes
+  const bytes = w.finish()
+  // A value that ends with a large blob or list can fill the Writer's buffer exactly, which saves the copy.
+  if (bytes.length > MAX_CACHED_WRITER_BYTES) return bytes.length === bytes.buffer.byteLength ? bytes : bytes.slice()
+  w.clear()
+  cachedWriter = w
+  return bytes.slice()
 }
 
 /** Writer that is reused between `encode()` calls, to avoid an allocation for each small value. */
