@@ -26,8 +26,12 @@ export class ByteReader {
     return bytes
   }
 
-  /** Returns the next `length` bytes, as a view of the current chunk if that has them. It returns fewer only at the end of the source. */
+  /**
+   * Returns the next `length` bytes, as a view if one chunk has them all. It returns fewer only at the end of the source.
+   * The source must bring its own memory, since it may get an empty buffer.
+   */
   async take(length: number): Promise<Uint8Array> {
+    if (length > 0 && this.#chunk?.length === 0) this.#chunk = await this.#next(this.#chunk)
     const buffered = this.readBuffered(length)
     if (buffered !== undefined) return buffered
     const bytes = Buffer.allocUnsafe(length)

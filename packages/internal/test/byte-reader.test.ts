@@ -24,4 +24,14 @@ describe('ByteReader', () => {
     await new ByteReader(rest => Promise.resolve(rest.fill(++value).subarray(0, 2))).readUpTo(into)
     expect([...into]).to.deep.equal([1, 1, 2])
   })
+
+  it('take() returns a view of a chunk that has all the bytes, joins chunks, and is short only at the end', async () => {
+    const chunks = [Uint8Array.of(1, 2, 3), Uint8Array.of(4, 5), Uint8Array.of(6)]
+    const remaining = [...chunks]
+    const reader = new ByteReader(() => Promise.resolve(remaining.shift()))
+    const first = await reader.take(2)
+    expect(first.buffer).to.equal(chunks[0]!.buffer)
+    const parts = [first, await reader.take(3), await reader.take(2), await reader.take(1)]
+    expect(parts.map(part => [...part])).to.deep.equal([[1, 2], [3, 4, 5], [6], []])
+  })
 })
