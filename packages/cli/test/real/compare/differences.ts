@@ -31,6 +31,7 @@ export const differences = {
   failedLine: {
     text: 'With commands on stdin, the exit code is that of the last line that failed, unless stdin is a terminal; `ceph` exits with 0.'
   },
+  positiveErrno: { text: 'A positive errno of a manager module is a failure; `ceph` exits with 0.' },
   traceback: { text: 'An invalid command with `-o` is reported normally; `ceph` crashes with a traceback.' }
 } as const satisfies Readonly<Record<string, Difference>>
 export type DifferenceName = keyof typeof differences

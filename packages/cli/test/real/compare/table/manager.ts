@@ -55,7 +55,6 @@ const commands: readonly (string | Command)[] = [
   'balancer mode none',
   'crash ls',
   'crash stat',
-  'crash info nocrash',
   'crash prune 30',
   'progress',
   'progress json',
@@ -71,26 +70,30 @@ const commands: readonly (string | Command)[] = [
   'iostat --period 0'
 ]
 
-/** Returns the manager commands, run as the given client. */
-const as = (id: string): readonly Command[] =>
-  commands.map(entry => {
+/** A command whose module returns its errno without the sign. */
+const crashInfo: Command = { words: 'crash info nocrash', differs: { positiveErrno: ['stderr', 'exitCode'] } }
+
+/** Returns the manager commands and one more, run as the given client. */
+const as = (id: string, more: string | Command): readonly Command[] =>
+  [...commands, more].map(entry => {
     const command = typeof entry === 'string' ? { words: entry } : entry
     return { ...command, words: `-n client.${id} -k {dir}/${id}.keyring ${String(command.words)}` }
   })
 
-export const manager: Group = { title: 'manager commands', repeatable: true, commands }
+export const manager: Group = { title: 'manager commands', repeatable: true, commands: [...commands, crashInfo] }
 
 /** Manager commands run with `profile rbd` caps, which the manager allows but the monitors would not forward. */
 export const managerForImages: Group = {
   title: 'manager commands with profile rbd caps',
   repeatable: true,
-  commands: as('images')
+  // The manager refuses this client before the module runs.
+  commands: as('images', 'crash info nocrash')
 }
 
 export const managerAlone: Group = {
   title: 'manager commands with full mgr caps and read-only mon caps',
   repeatable: true,
-  commands: as('manager')
+  commands: as('manager', crashInfo)
 }
 
 const asManager = '-n client.manager -k {dir}/manager.keyring'
