@@ -89,6 +89,12 @@ export async function mustRun(command: readonly string[], options: RunOptions = 
  */
 const WITH_WATCHDOG = `sh -c 'read _; kill -KILL 0' <&3 & exec "$@" 3<&-`
 
+/** Sends SIGSTOP, and waits until all threads have stopped, which takes a moment on a busy machine. */
+export function suspend(child: ChildProcess): void {
+  child.kill('SIGSTOP')
+  while (/\) [RSD] /.test(readFileSync(`/proc/${child.pid}/stat`, 'latin1'))) Atomics.wait(nothing, 0, 0, 1)
+}
+
 /** A daemon in the foreground of its own session, with its output in a file. */
 export class Daemon {
   readonly #child: ChildProcess
@@ -119,12 +125,11 @@ export class Daemon {
     return living.has(this.#child)
   }
 
-  /** Sends a signal. After SIGSTOP, waits until all threads have stopped, which takes a moment on a busy machine. */
+  /** Sends a signal. After SIGSTOP, waits until the daemon has stopped. */
   signal(signal: NodeJS.Signals): void {
     if (!this.running) return
-    this.#child.kill(signal)
-    const runs = (): boolean => /\) [RSD] /.test(readFileSync(`/proc/${this.pid}/stat`, 'latin1'))
-    while (signal === 'SIGSTOP' && runs()) Atomics.wait(nothing, 0, 0, 1)
+    if (signal === 'SIGSTOP') suspend(this.#child)
+    else this.#child.kill(signal)
   }
 
   /**

@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { bundleScript } from '@cephwire/build/bundle'
 import { rejection, until } from '@cephwire/testing/async'
+import { suspend } from '@cephwire/testing/ceph/process'
 import { expect } from 'chai'
 import { describeWithTestbed } from './fixture.js'
 import { calls } from './support/calls.js'
@@ -117,7 +118,7 @@ describeWithTestbed(testbed => {
       await fs.writeFile(`${dir}/file`, 'older')
       await libcephfs.call('open', 0, `${dir}/file`)
       await libcephfs.call('write', 0, 0, Buffer.from('buffered'))
-      libcephfs.child.kill('SIGSTOP')
+      suspend(libcephfs.child)
       try {
         const handle = await fs.open(`${dir}/file`, 'r')
         await expectTimeout(handle.read(Buffer.alloc(4), { position: 0, timeout }), 'cap', /another client/)
