@@ -4,12 +4,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { connect } from '@cephwire/rados'
+import { countObjects, toImage } from '@cephwire/rados/internal'
 import { Rbd } from '@cephwire/rbd'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { runProgram } from '@cephwire/testing/examples'
 import { SEED, sampled, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
-import type { Rados } from '@cephwire/rados'
+import { clip, union, without } from '../../src/core/extents.js'
+import type { Extent, Rados } from '@cephwire/rados'
 import type { Image } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/testing/ceph'
 import type { RunningProgram } from '@cephwire/testing/examples'
@@ -91,6 +93,16 @@ with rbd.Image(io, 'coded') as image:
     image.write(b'short' * 1000, 0)
 made.append({'pool': 0, 'namespace': '', 'name': 'coded', 'snapshots': []})
 
+# Shrunk to the first stripe unit of its second object set, and grown again after a snapshot.
+api.create(io, 'regrown', 6 << 16, 16, old_format=False, stripe_unit=16384, stripe_count=2)
+with rbd.Image(io, 'regrown') as image:
+    image.write(b'x' * (6 << 16), 0)
+    image.create_snap('s0')
+    image.resize((2 << 16) + 1)
+    image.create_snap('s1')
+    image.resize(6 << 16)
+made.append({'pool': 0, 'namespace': '', 'name': 'regrown', 'snapshots': ['s0', 's1']})
+
 api.create(io, 'encrypted', 8 << 20)
 with rbd.Image(io, 'encrypted') as image:
     image.encryption_format(rbd.RBD_ENCRYPTION_FORMAT_LUKS1, 'passphrase')
@@ -119,6 +131,21 @@ const isInside = (part: Listed, other: Listed): boolean =>
   part.exists === other.exists &&
   part.offset >= other.offset &&
   part.offset + part.length <= other.offset + other.length
+
+/**
+ * Returns the extents of the objects that lie beyond the end of any of the given snapshots. If a diff spans those
+ * snapshots, librbd's fast diff does not report the removal of these objects: src/librbd/object_map/DiffRequest.cc
+ */
+function trimmedExtents(image: Image, snapshots: readonly (string | undefined)[]): readonly Extent[] {
+  const { objectSize, stripe, size } = image
+  const layout = { objectSize, stripeUnit: stripe.unit, stripeCount: stripe.count }
+  const sizes = image.snapshots.filter(({ name }) => snapshots.includes(name)).map(snapshot => snapshot.size)
+  const extents: Extent[] = []
+  for (let object = countObjects(layout, Math.min(size, ...sizes)); object < countObjects(layout, size); object++) {
+    extents.push(...toImage(layout, object, { offset: 0, length: objectSize }))
+  }
+  return union(extents)
+}
 
 async function bytesOf(stream: Readable): Promise<Buffer> {
   const pieces: Uint8Array[] = []
@@ -259,10 +286,23 @@ for (const release of releasesUnderTest()) {
             ours.push({ offset, length, exists: String(exists) })
           }
           // Without object maps, rbd also lists partial objects.
-          if (image.features.has('fast-diff')) expect(ours, `${spec} since ${from}`).to.deep.equal(listed)
-          for await (const { offset, length } of image.diff({ from })) {
-            const isIn = ours.some(part => offset >= part.offset && offset + length <= part.offset + part.length)
-            expect(isIn, `${offset} of ${spec} since ${from}`).to.equal(true)
+          if (image.features.has('fast-diff')) {
+            const trimmed = trimmedExtents(image, earlier.slice(earlier.indexOf(from) + 1))
+            const comparable = ours.flatMap(part =>
+              part.exists === 'true' ? [part] : without([part], trimmed).map(rest => ({ ...rest, exists: 'false' }))
+            )
+            expect(comparable, `${spec} since ${from}`).to.deep.equal(listed)
+            // The zero extents that rbd omits are checked against the content of the image.
+            const omitted = ours.flatMap(part => (part.exists === 'true' ? [] : clip(trimmed, part)))
+            const content = omitted.length === 0 ? Buffer.alloc(0) : await contentOf(spec)
+            for (const { offset, length } of omitted) {
+              expectSame(content.subarray(offset, offset + length), Buffer.alloc(length), `${offset} of ${spec}`)
+            }
+          }
+          // In a striped image, an exact extent can span both changed and removed objects.
+          const covered = union(ours)
+          for await (const extent of image.diff({ from })) {
+            expect(without([extent], covered), `${extent.offset} of ${spec} since ${from}`).to.deep.equal([])
           }
         }
         const children = await image.listChildren()
