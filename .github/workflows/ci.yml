@@ -11,24 +11,20 @@ permissions:
 
 jobs:
   test:
-    name: Demo and tests without Ceph, ${{ matrix.os }}, Node ${{ matrix.node }}
+    name: Demo and tests without Ceph, ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest]
-        node: [20, 22, 24, 26]
-        include:
-          - { os: macos-latest, node: 24 }
-          - { os: windows-latest, node: 24 }
+        os: [ubuntu-latest, macos-latest, windows-latest]
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - run: npm run demo
       - run: npm test
@@ -39,7 +35,7 @@ jobs:
     timeout-minutes: 75
     # Debian 12 has Ceph Pacific. The newest release runs in a chroot, which mounts /proc and /dev.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
@@ -53,7 +49,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 20
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --init
     steps:
       - uses: actions/checkout@v5
@@ -72,7 +68,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm run demo:packed -- "$RUNNER_TEMP/packed"
       - uses: actions/upload-artifact@v4
@@ -95,6 +91,6 @@ jobs:
           name: packed
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - run: npm install
       - run: npm start

@@ -32,7 +32,7 @@ jobs:
       - run: git describe --exact-match HEAD
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - run: npm run build
       - run: npm run executable
@@ -60,7 +60,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 24
+          node-version: 26
           package-manager-cache: false
       - run: npm run docs
       - uses: actions/upload-pages-artifact@v4

@@ -26,7 +26,7 @@ export interface Report {
   readonly results: readonly Result[]
 }
 
-/** Describes the machine: `2 x AMD EPYC, Node 20.20.2, Ceph 16.2.15`. */
+/** Describes the machine: `2 x AMD EPYC, Node 26.15.1, Ceph 16.2.15`. */
 export function describeMachine(): string {
   const processors = cpus()
   // Null without Ceph.

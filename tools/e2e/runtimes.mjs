@@ -25,7 +25,7 @@ const PACKAGES = [
   'rbd',
   'fs'
 ]
-const PROGRAMS = { Jest: 'jest@30', Vitest: 'vitest@4', Bun: 'bun@1', Deno: 'deno@2', workerd: 'workerd@1' }
+const PROGRAMS = { Jest: 'jest@30', Vitest: 'vitest@5', Bun: 'bun@1', Deno: 'deno@2', workerd: 'workerd@1' }
 const names = process.argv.slice(2).map(name => name.toLowerCase())
 /** @param {string} name */
 const isSelected = name => names.length === 0 || names.includes(name.toLowerCase())

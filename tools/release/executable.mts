@@ -4,14 +4,12 @@
 */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { bundleProgram, writeProgram } from '@cephwire/build/bundle'
 
 const root = join(import.meta.dirname, '../..')
-/** The marker in Node's binary that postject flips. See Node's documentation of single executable applications. */
-const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2'
 
 /** Loads each file of the bundle from the assets when it is first needed, as bin/cephwire.cjs does from the disk. */
 const loaderOf = (version: string): string => `'use strict'
@@ -50,13 +48,10 @@ try {
   writeProgram(program, join(scratch, 'bundle'))
   const assets = Object.fromEntries([...program.files.keys()].map(path => [basename(path), join('bundle', path)]))
   writeFileSync(join(scratch, 'main.cjs'), loaderOf(version))
-  const config = { main: 'main.cjs', output: 'blob', disableExperimentalSEAWarning: true, assets }
+  const config = { main: 'main.cjs', output: target, disableExperimentalSEAWarning: true, assets }
   writeFileSync(join(scratch, 'sea.json'), JSON.stringify(config))
-  const node = (...args: string[]): unknown => execFileSync(process.execPath, args, { cwd: scratch, stdio: 'pipe' })
-  node('--experimental-sea-config', 'sea.json')
   mkdirSync(join(target, '..'), { recursive: true })
-  copyFileSync(process.execPath, target)
-  node(join(root, 'node_modules/postject/dist/cli.js'), target, 'NODE_SEA_BLOB', 'blob', '--sentinel-fuse', FUSE)
+  execFileSync(process.execPath, ['--build-sea', 'sea.json'], { cwd: scratch, stdio: 'pipe' })
   const checksum = createHash('sha256').update(readFileSync(target)).digest('hex')
   writeFileSync(`${target}.sha256`, `${checksum}  ${basename(target)}\n`)
   const runtime = `Node.js ${process.version}: https://github.com/nodejs/node/blob/${process.version}/LICENSE`

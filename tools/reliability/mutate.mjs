@@ -1,4 +1,11 @@
-/** `node --import` of this file applies the mutation that MUTANT describes. */
-import { registerModuleHooks } from '@cephwire/build/typescript/module-hooks.mjs'
+/** `node --import` of this file replaces one piece of code in the source file that MUTANT names, in memory only. */
+import { registerHooks } from 'node:module'
 
-await registerModuleHooks(new URL('./mutate-hook.mjs', import.meta.url).href)
+const { url: target, from, to } = JSON.parse(process.env.MUTANT ?? '')
+
+registerHooks({
+  load(url, context, next) {
+    const loaded = next(url, context)
+    return url === target ? { ...loaded, source: String(loaded.source).replace(from, () => to) } : loaded
+  }
+})

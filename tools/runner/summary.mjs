@@ -40,7 +40,7 @@ export function summarize(results, { strict = false } = {}) {
 
 /** @param {Result[]} results */
 function formatTable(results) {
-  const rows = [...groupBy(results, ({ row }) => row)].map(([row, group]) => [
+  const rows = [...Map.groupBy(results, ({ row }) => row)].map(([row, group]) => [
     row,
     sum(group, ({ passed }) => passed),
     sum(group, ({ failures }) => failures.length),
@@ -72,23 +72,11 @@ export function formatSkips(skipped) {
     ...new Set(missing.map(({ what, remedy }) => `without ${what}: ${remedy}`))
   ])
   return [
-    ...[...groupBy(missing, line => line)]
+    ...[...Map.groupBy(missing, line => line)]
       .sort(([, a], [, b]) => b.length - a.length)
       .map(([line, { length }]) => `${length} skipped ${line}`),
     ...skipped.filter(({ reason }) => reason !== undefined).map(({ title, reason }) => `${reason}: ${title}`)
   ]
-}
-
-/**
- * @template T
- * @param {T[]} items
- * @param {(item: T) => string} keyOf
- */
-function groupBy(items, keyOf) {
-  /** @type {Map<string, T[]>} */
-  const groups = new Map()
-  for (const item of items) groups.set(keyOf(item), [...(groups.get(keyOf(item)) ?? []), item])
-  return groups
 }
 
 /**

@@ -24,7 +24,8 @@ export function installFakeTimers(config?: Parameters<typeof install>[0]): Retur
   // See packages/internal/src/timers.ts. The object is missing if the test has loaded no package.
   const timers = (Reflect.get(globalThis, Symbol.for('cephwire.timers')) ?? {}) as object
   const real = { ...timers }
-  const clock = install(config)
+  // The tests and their hooks import node:timers/promises to wait in real time.
+  const clock = install({ shouldSyncBuiltinESMExports: false, ...config })
   Object.assign(timers, { setTimeout, clearTimeout, hrtime: process.hrtime })
   const uninstall = clock.uninstall.bind(clock)
   clock.uninstall = () => {

@@ -2,7 +2,7 @@ import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { CephError, Reader } from '@cephwire/codec'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as auth from '@cephwire/auth'
 import * as codecs from '@cephwire/auth/internal/cli'
 import { SECURE, authenticated, beginAuth, client, createMon, keyTypes } from './support/pair.js'
@@ -83,9 +83,9 @@ for (const keyType of keyTypes) {
   const mon = createMon(keyType)
 
   describe(`fuzzing a server with keys of type ${keyType}`, () => {
-    it('AuthSession.begin() replies to any mutated AUTH_REQUEST without throwing', () => {
+    it('AuthSession.begin() replies to any mutated AUTH_REQUEST without throwing', async () => {
       const begin = client(mon).start()
-      fc.assert(
+      await fc.assert(
         fc.property(fc.oneof(mutated(begin), fc.uint8Array({ maxLength: 64 })), payload => {
           const request = { method: auth.AuthMethod.Cephx, preferredModes: [SECURE], payload, peerType: 8 }
           expect(mon.server.session().begin(request).kind).to.be.oneOf(['more', 'bad_method'])
@@ -94,11 +94,11 @@ for (const keyType of keyTypes) {
       )
     })
 
-    it('AuthSession.more() replies to any mutated challenge response without throwing', () => {
+    it('AuthSession.more() replies to any mutated challenge response without throwing', async () => {
       const authenticator = client(mon)
       const { session, step } = beginAuth(mon, authenticator)
       const response = step.kind === 'more' ? authenticator.more(step.payload) : expect.fail('No challenge')
-      fc.assert(
+      await fc.assert(
         fc.property(fc.oneof(mutated(response), fc.uint8Array({ maxLength: 64 })), payload => {
           expect(session.more(payload).kind).to.be.oneOf(['done', 'bad_method'])
         }),
@@ -106,10 +106,10 @@ for (const keyType of keyTypes) {
       )
     })
 
-    it('AuthSession.message() replies to any mutated MAuth without throwing, before and after authentication', () => {
+    it('AuthSession.message() replies to any mutated MAuth without throwing, before and after authentication', async () => {
       const { session } = authenticated(mon, client(mon))
       const hello = client(mon).hello()
-      fc.assert(
+      await fc.assert(
         fc.property(fc.oneof(mutated(hello), fc.uint8Array({ maxLength: 64 })), fc.nat(3), (payload, protocol) => {
           for (const one of [session, mon.server.session()]) {
             expect(one.message({ protocol, payload }).result).to.be.oneOf([0, -1, -13, -22, -95])

@@ -7,7 +7,6 @@ import { expect } from 'chai'
 import { bundled } from './support/bundled.js'
 import { runToExit } from './support/installed.js'
 
-// These tests cover Node's compile cache or the program's own, depending on the version of Node that runs them.
 describeWith('the compile cache of cephwire', ['POSIX'], () => {
   let root: string
   let cache: string

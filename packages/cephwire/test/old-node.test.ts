@@ -6,10 +6,10 @@ import { runToExit } from './support/installed.js'
 describe('an old version of Node', () => {
   const root = join(import.meta.dirname, '../../..')
   const { engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { engines: { node: string } }
-  const needed = /\d+\.\d+/.exec(engines.node)![0]
+  const needed = /\d+/.exec(engines.node)![0]
 
   for (const script of ['packages/cephwire/bin/cephwire.cjs', 'tools/run.mjs']) {
-    for (const version of ['18.20.4', '20.9.0']) {
+    for (const version of ['18.20.4', '25.9.0']) {
       it(`${script} on Node ${version} names the version that it needs, in one sentence`, async () => {
         const pretend = `data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${version}'})`
         const { code, stderr } = await runToExit([process.execPath, '--import', pretend, script], root, {})

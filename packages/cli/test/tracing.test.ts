@@ -21,12 +21,15 @@ import { once } from 'node:events'
 import { createRequire } from 'node:module'
 import { connect } from '@cephwire/rados'
 import { Rbd } from '@cephwire/rbd'
+import * as api from '@opentelemetry/api'
+import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks'
 import { HttpInstrumentation } from '@opentelemetry/instrumentation-http'
-import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node'
+import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace'
 
 const exporter = new InMemorySpanExporter()
-const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] })
-provider.register()
+const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] })
+api.trace.setGlobalTracerProvider(provider)
+api.context.setGlobalContextManager(new AsyncLocalStorageContextManager())
 new HttpInstrumentation()
 // The instrumentation hooks require().
 const { createServer } = createRequire(process.cwd() + '/')('node:http')

@@ -1,6 +1,6 @@
 import { SEED } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { fromHex, TruncatedError } from '@cephwire/codec'
 import { packed } from '@cephwire/codec/packed'
 import { createParser } from '@cephwire/codec/decode-only'
@@ -31,7 +31,7 @@ describe('createParser()', () => {
     expect(() => createParser({ a: 'bytes:1; process.exit()' as PackedKind })).to.throw(TypeError, 'Unknown field type')
   })
 
-  it(`createParser() and packed() decode random structs identically (seed ${SEED})`, () => {
+  it(`createParser() and packed() decode random structs identically (seed ${SEED})`, async () => {
     const kinds: readonly PackedKind[] = [
       'u8',
       'u16',
@@ -58,6 +58,6 @@ describe('createParser()', () => {
       expect(createParser(fields).decodeAt(slice)).to.deep.equal(codec.decodeAt(slice))
       expect(codec.toBytes(codec.decodeAt(slice))).to.deep.equal(slice)
     })
-    fc.assert(property, { seed: SEED, numRuns: 150 })
+    await fc.assert(property, { seed: SEED, numRuns: 150 })
   })
 })

@@ -1,7 +1,7 @@
 import { createRandom } from '@cephwire/testing/random'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   CodecError,
   Reader,
@@ -64,9 +64,9 @@ function attempt<T>(act: () => T): T | CodecError {
 
 describe('decoders', () => {
   for (const [name, codec] of Object.entries(codecs)) {
-    it(`${name} throws only CodecError for random input (seed ${SEED})`, () => {
+    it(`${name} throws only CodecError for random input (seed ${SEED})`, async () => {
       const property = fc.property(fc.uint8Array({ maxLength: 160 }), bytes => void attempt(() => decode(codec, bytes)))
-      fc.assert(property, { seed: SEED, numRuns: ROUNDS })
+      await fc.assert(property, { seed: SEED, numRuns: ROUNDS })
     })
 
     it(`${name} round-trips every value that it decodes from random input (seed ${SEED})`, () => {

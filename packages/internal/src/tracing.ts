@@ -19,7 +19,7 @@ export function createTracer<Context extends object>(
   describe: (context: Context) => string
 ): Tracer<Context> {
   logCalls(name, describe)
-  const channel = tracingChannel<unknown, Context>(name)
+  const channel = tracingChannel<Context>(name)
   const { start, end, asyncStart, asyncEnd, error } = channel
   // Not every runtime has TracingChannel.hasSubscribers.
   const hasSubscribers = (): boolean =>

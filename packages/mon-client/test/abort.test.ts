@@ -5,7 +5,6 @@ import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { Waiters, withTimeout } from '../src/abort.js'
 import { MonTimeoutError } from '../src/errors.js'
-import { deferred } from './support/targets.js'
 import type { FakeClock } from '@cephwire/messenger/testing'
 
 describe('onAbort()', () => {
@@ -121,7 +120,7 @@ describe('withTimeout()', () => {
   afterEach(() => expect(clock.sleepers).to.equal(0))
 
   it('withTimeout() resolves with a result that arrives before the timeout', async () => {
-    const { promise, resolve } = deferred<string>()
+    const { promise, resolve } = Promise.withResolvers<string>()
     const result = withTimeout('x', { timeout: 100 }, clock, () => promise)
     await clock.advance(99)
     resolve('done')
@@ -179,7 +178,7 @@ describe('withTimeout()', () => {
   })
 
   it('withTimeout() sets no timer for a timeout of 0', async () => {
-    const { promise, resolve } = deferred<string>()
+    const { promise, resolve } = Promise.withResolvers<string>()
     const result = withTimeout('x', { timeout: 0 }, clock, () => promise)
     expect(clock.sleepers).to.equal(0)
     await clock.advance(1_000_000_000)

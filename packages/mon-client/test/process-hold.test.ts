@@ -1,7 +1,6 @@
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { ProcessHold } from '@cephwire/internal'
-import { deferred } from './support/targets.js'
 
 const timers = (): number => process.getActiveResourcesInfo().filter(name => name === 'Timeout').length
 
@@ -13,7 +12,7 @@ describe('ProcessHold', () => {
     await turn()
     const before = timers()
     const hold = new ProcessHold({ enabled: true })
-    const [one, two] = [deferred<number>(), deferred<number>()]
+    const [one, two] = [Promise.withResolvers<number>(), Promise.withResolvers<number>()]
     const both = [hold.during(() => one.promise), rejection(hold.during(() => two.promise))]
     expect(timers()).to.equal(before + 1)
     one.resolve(1)
@@ -27,7 +26,7 @@ describe('ProcessHold', () => {
   it('a disabled ProcessHold creates no timer', async () => {
     await turn()
     const before = timers()
-    const one = deferred<number>()
+    const one = Promise.withResolvers<number>()
     const held = new ProcessHold({ enabled: false }).during(() => one.promise)
     expect(timers()).to.equal(before)
     one.resolve(2)

@@ -1,17 +1,16 @@
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { SharedFetch } from '../src/shared-fetch.js'
-import { deferred } from './support/targets.js'
 
 describe('SharedFetch', () => {
   const { signal: never } = new AbortController()
-  let fetches: (ReturnType<typeof deferred<string>> & { readonly signal: AbortSignal })[]
+  let fetches: (PromiseWithResolvers<string> & { readonly signal: AbortSignal })[]
   let shared: SharedFetch<string>
 
   beforeEach(() => {
     fetches = []
     shared = new SharedFetch(signal => {
-      const fetch = { ...deferred<string>(), signal }
+      const fetch = { ...Promise.withResolvers<string>(), signal }
       fetches.push(fetch)
       return fetch.promise
     })

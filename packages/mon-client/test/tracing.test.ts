@@ -8,7 +8,7 @@ import type { CommandTrace, MonClient } from '@cephwire/mon-client'
 import type { TestCluster } from '@cephwire/test-monitor'
 
 describe('the tracing channel ceph:mon:command', () => {
-  const channel = tracingChannel<unknown, CommandTrace>('ceph:mon:command')
+  const channel = tracingChannel<CommandTrace>('ceph:mon:command')
   const storage = new AsyncLocalStorage<string>()
   let cluster: TestCluster
   let client: MonClient

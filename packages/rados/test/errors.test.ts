@@ -1,4 +1,3 @@
-import { types } from 'node:util'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import { ignoreErrno, LockLostError, RadosError, withMayHaveExecuted } from '../src/errors.js'
@@ -21,7 +20,9 @@ describe('withMayHaveExecuted()', () => {
     const shared = new LockLostError({ pool: 'p', oid: 'o' }, 'lock', 'it has expired', { cause: 'why' })
     const copy = withMayHaveExecuted(shared)
     const { code, message, description, stack } = shared
-    expect(copy).to.be.instanceOf(LockLostError).and.to.satisfy(types.isNativeError)
+    expect(copy)
+      .to.be.instanceOf(LockLostError)
+      .and.to.satisfy((value: unknown) => Error.isError(value))
     expect(copy).to.include({ code, message, description, stack, cause: 'why', mayHaveExecuted: true })
     expect(shared.mayHaveExecuted).to.equal(false)
   })

@@ -29,7 +29,7 @@ export interface Program {
 
 export const common = {
   platform: 'node',
-  target: 'node20.19',
+  target: 'node26',
   legalComments: 'none'
 } as const satisfies TransformOptions
 

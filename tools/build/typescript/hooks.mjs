@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs'
-import { mapSource } from './module-hooks.mjs'
 import { strip } from './strip.mjs'
 
 const SOURCE = /\.m?ts$/
@@ -9,7 +8,7 @@ const bundles = new Map(Object.entries(JSON.parse(process.env.CEPHWIRE_BUNDLES |
 
 /**
  * Resolves the `.js` specifiers in TypeScript sources to the `.ts` files.
- * @type {import('node:module').ResolveHook}
+ * @type {import('node:module').ResolveHookSync}
  */
 export function resolve(specifier, context, next) {
   if (bundles.has(specifier)) return { url: bundles.get(specifier), format: 'module', shortCircuit: true }
@@ -20,9 +19,9 @@ export function resolve(specifier, context, next) {
   return next(specifier, context)
 }
 
-/** @type {import('node:module').LoadHook} */
+/** @type {import('node:module').LoadHookSync} */
 export function load(url, context, next) {
   if (!SOURCE.test(url)) return next(url, context)
   const loaded = next(url, { ...context, format: 'module' })
-  return mapSource(loaded, source => `${strip(source, url)}\n//# sourceURL=${url}`)
+  return { ...loaded, source: `${strip(String(loaded.source), url)}\n//# sourceURL=${url}` }
 }

@@ -1,4 +1,5 @@
 /** `node --import @cephwire/tools/typescript` runs TypeScript from its sources. */
-import { registerModuleHooks } from './module-hooks.mjs'
+import { registerHooks } from 'node:module'
+import { load, resolve } from './hooks.mjs'
 
-await registerModuleHooks(new URL('./hooks.mjs', import.meta.url).href)
+registerHooks({ load, resolve })

@@ -1,6 +1,6 @@
 /**
  * Replaces types with spaces, so that stack traces need no source map, and caches the result on disk: a test run starts
- * more than a hundred processes. Later versions of Node use the same library for this.
+ * more than a hundred processes. Node uses the same library, but its `stripTypeScriptTypes()` prints a warning.
  */
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'

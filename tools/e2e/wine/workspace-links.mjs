@@ -2,11 +2,9 @@
  * Resolves the links of the workspace packages in node_modules. Wine shows a symbolic link of Linux as a directory, so a module
  * would be loaded twice, under two paths. On Windows, npm creates junctions, which Node resolves.
  */
-// @ts-expect-error The declarations are those of Node 20.
 import { registerHooks } from 'node:module'
 
 registerHooks({
-  /** @type {(specifier: string, context: object, next: (specifier: string, context: object) => { url: string }) => object} */
   resolve(specifier, context, next) {
     const resolved = next(specifier, context)
     const url = resolved.url

@@ -53,11 +53,15 @@ export class Consumer {
 
   constructor(below: string, manager: 'npm' | 'pnpm', registry: Registry) {
     this.#folder = join(below, manager)
-    this.#manager = manager === 'npm' ? ['npm'] : [process.execPath, join(root, 'node_modules/pnpm/bin/pnpm.cjs')]
+    this.#manager = manager === 'npm' ? ['npm'] : [process.execPath, join(root, 'node_modules/pnpm/bin/pnpm.mjs')]
     mkdirSync(this.#folder)
-    const ofPnpm = `store-dir=${join(below, 'store')}\ncache-dir=${join(below, 'metadata')}\nupdate-notifier=false\n`
-    const own = manager === 'npm' ? 'audit=false\nprefer-online=true\n' : ofPnpm
-    writeFileSync(join(this.#folder, '.npmrc'), registry.npmrc(join(below, 'cache')) + own)
+    writeFileSync(
+      join(this.#folder, '.npmrc'),
+      `${registry.npmrc(join(below, 'cache'))}audit=false\nprefer-online=true\n`
+    )
+    // pnpm takes only the registry from .npmrc.
+    const ofPnpm = { storeDir: join(below, 'store'), cacheDir: join(below, 'metadata'), updateNotifier: false }
+    if (manager === 'pnpm') writeFileSync(join(this.#folder, 'pnpm-workspace.yaml'), JSON.stringify(ofPnpm))
     writeFileSync(join(this.#folder, 'package.json'), '{ "private": true }\n')
     writeFileSync(join(this.#folder, 'program.mjs'), program)
   }

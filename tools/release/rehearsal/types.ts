@@ -5,7 +5,7 @@ import type { Installed } from './install.js'
 
 /** The oldest supported TypeScript and the newest that is written in JavaScript, each with its package name. */
 export const typescripts = [
-  ['5.4', '@tsd/typescript'],
+  ['5.6', '@tsd/typescript'],
   ['6.0', 'typescript']
 ] as const
 

@@ -42,7 +42,7 @@ export interface SuiteWithNeeds extends Suite {
   missing?: readonly Missing[]
 }
 
-const IN_A_CONTAINER = 'git archive HEAD | docker run --rm -i -w /w node:22 sh -c "tar x && npm test"'
+const IN_A_CONTAINER = 'git archive HEAD | docker run --rm -i -w /w node:26 sh -c "tar x && npm test"'
 
 const conditions = {
   Linux: (): Missing | undefined =>

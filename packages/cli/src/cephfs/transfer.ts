@@ -19,7 +19,6 @@ import { localFileSystem, READ_BYTES } from './tree/local.js'
 import { remoteFileSystem } from './tree/remote.js'
 import { replaceFile } from './tree/replace.js'
 import { measureTrees } from './tree/walk.js'
-import type { PlatformPath } from 'node:path'
 import type { CephfsContext } from './context.js'
 import type { Warn } from './tree/attributes.js'
 import type { Action, CopyOptions, Source } from './tree/copy.js'
@@ -28,7 +27,7 @@ import type { Extent, FileStats, FileSystem } from './tree/file-system.js'
 /** One end of a copy, with the syntax of its paths on the command line. */
 export interface Side {
   readonly fs: FileSystem
-  readonly path: Pick<PlatformPath, 'basename' | 'dirname' | 'sep'>
+  readonly path: Pick<typeof posix, 'basename' | 'dirname' | 'sep'>
   /** Phrase for error messages, such as `in CephFS`. */
   readonly location: string
 }

@@ -13,14 +13,14 @@ const finding = {
 describe('cephwire doctor: report', () => {
   it('the output of `cephwire doctor` wraps at 80 columns and labels the result of each check in plain text', () => {
     const checks = [
-      ok('node', 'Node 20.19.0'),
+      ok('node', 'Node 26.0.0'),
       failed('monitor', { subject: 'v2:10.0.0.1:3300', ...finding }),
       skipped('caps', 'No monitor session'),
       skipped('clocks', 'No monitor session'),
       skipped('keyring', 'No key is needed')
     ]
     expect(formatChecks(checks, { colour: false })).to.deep.equal([
-      'ok   node: Node 20.19.0',
+      'ok   node: Node 26.0.0',
       'FAIL monitor v2:10.0.0.1:3300: accepts the connection and sends nothing, for as',
       '     long as the probe waited',
       '       since yesterday',

@@ -19,9 +19,9 @@ crypto.createHmac = (algorithm, key, options) => {
   record(key)
   return createHmac(algorithm, key, options)
 }
-crypto.createSecretKey = (key: NodeJS.ArrayBufferView | string, encoding?: BufferEncoding): KeyObject => {
+crypto.createSecretKey = (key: crypto.BinaryLike, encoding?: BufferEncoding): KeyObject => {
   record(key)
-  return typeof key === 'string' ? createSecretKey(key, encoding!) : createSecretKey(key)
+  return typeof key === 'string' ? createSecretKey(key, encoding) : createSecretKey(key)
 }
 syncBuiltinESMExports()
 

@@ -1,7 +1,7 @@
 import net from 'node:net'
 import { SEED } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isIPv4, isIPv6 } from '@cephwire/codec/internal'
 
 const part = fc.constantFrom('', '0', '1', '01', '9', '99', '255', '256', 'ff', 'FFFF', '12345', 'g', ' 1')
@@ -17,9 +17,9 @@ const texts = fc.oneof(
 )
 
 describe('isIPv4() and isIPv6()', () => {
-  it('isIPv4() and isIPv6() agree with node:net on random input', () => {
+  it('isIPv4() and isIPv6() agree with node:net on random input', async () => {
     const seen = new Set<string>()
-    fc.assert(
+    await fc.assert(
       fc.property(texts, text => {
         seen.add(`${isIPv4(text)} ${isIPv6(text)}`)
         expect([isIPv4(text), isIPv6(text)], text).to.deep.equal([net.isIPv4(text), net.isIPv6(text)])

@@ -158,6 +158,7 @@ export interface Served {
 
 export function serve(fs: CephFs, options?: ServeSftpOptions): Served {
   const [requests, replies] = [new PassThrough(), new PassThrough()]
+  // @ts-expect-error Node takes a pair of its own streams, but the declarations have only that of web streams.
   const stream = Duplex.from({ readable: requests, writable: replies })
   const ended = serveSftp(fs, stream, options).catch((error: unknown) => error)
   return { client: new SftpClient(replies, requests), stream, ended }

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { decode, encode, parseEntityAddr } from '@cephwire/codec'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createPgPool } from '../../src/index.js'
 import { blocklist, pgOsds, pools, uuids } from '../../src/osdmap/parts.js'
 import type { WireType } from '@cephwire/codec/struct'
@@ -40,7 +40,7 @@ describe('the lazy tables of an osdmap', function () {
   this.timeout(sized(180_000, 3_600_000))
 
   for (const [name, make] of Object.entries(maps)) {
-    it(`${name} answers as a Map does, for keys of every type`, () => {
+    it(`${name} answers as a Map does, for keys of every type`, async () => {
       const property = fc.property(ids, keys, (ids, keys) => {
         const table = make(ids)
         const plain = new Map(table)
@@ -49,11 +49,11 @@ describe('the lazy tables of an osdmap', function () {
           expect([table.has(key), table.get(key)]).to.deep.equal([plain.has(key), plain.get(key)])
         }
       })
-      fc.assert(property, runs)
+      await fc.assert(property, runs)
     })
   }
 
-  it('a vector answers as an array does, for indexes of every type', () => {
+  it('a vector answers as an array does, for indexes of every type', async () => {
     const property = fc.property(ids, keys, (ids, keys) => {
       const vector = makeVector(ids)
       const plain = [...vector]
@@ -70,16 +70,16 @@ describe('the lazy tables of an osdmap', function () {
         expect(vector.at(key)).to.equal(expected)
       }
     })
-    fc.assert(property, runs)
+    await fc.assert(property, runs)
   })
 
   for (const [name, make] of Object.entries({ ...maps, 'a vector': makeVector })) {
-    it(`${name} deeply equals another only if their contents are equal`, () => {
+    it(`${name} deeply equals another only if their contents are equal`, async () => {
       const property = fc.property(ids, ids => {
         expect(isDeepStrictEqual(make(ids), make(ids))).to.equal(true)
         expect(isDeepStrictEqual(make([...ids, 100]), make([...ids, 101]))).to.equal(false)
       })
-      fc.assert(property, runs)
+      await fc.assert(property, runs)
     })
 
     it(`structuredClone() of ${name} throws, and says what to pass instead`, () => {

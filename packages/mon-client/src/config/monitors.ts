@@ -76,7 +76,7 @@ export type Lookup = (name: string) => Promise<readonly { readonly address: stri
 const systemLookup: Lookup = async name => {
   // Imported lazily: most configurations list IP addresses.
   const { lookup } = await import('node:dns/promises')
-  return lookup(name, { all: true, verbatim: true })
+  return lookup(name, { all: true, order: 'verbatim' })
 }
 
 /** Result of a host name lookup: IP addresses or an error. */

@@ -77,7 +77,6 @@ export interface WatchOptions {
   readonly background?: boolean | undefined
 }
 
-// Not AsyncIterableIterator<T, undefined>: before TypeScript 5.6 that type has one parameter, and two make it `any`.
 /**
  * An async iterator over a subscription's updates. It stays subscribed until it is returned, disposed or aborted, or
  * the client closes.

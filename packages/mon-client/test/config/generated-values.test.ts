@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { resolveConfig } from '../../src/config/resolve-config.js'
 import { describeWithTool, temporaryDirectory } from '../real-tools.js'
 import type { ResolvedConfig } from '../../src/config/resolve-config.js'
@@ -85,7 +85,7 @@ describeWithTool('ceph-conf', 'Generated values in ceph.conf, beside ceph-conf(8
     this.timeout(600_000)
     const defaults = show('/dev/null')
     const files = fc.record(Object.fromEntries(Object.values(types).map(({ option, texts }) => [option, texts])))
-    for (const values of fc.sample(files, { seed: SEED, numRuns: sized(25, 1000) })) {
+    for (const values of await fc.sample(files, { seed: SEED, numRuns: sized(25, 1000) })) {
       const conf = temporary('generated.conf')
       writeFileSync(
         conf,

@@ -8,7 +8,6 @@ import { activeMgrIn, allMds, mdsIn, osdIn, primaryIn, withActiveMgr } from '../
 import { MonClientClosedError, TargetError } from '../../src/errors.js'
 import { settle } from '../support/fake-client.js'
 import { FSID } from '../support/monmaps.js'
-import { deferred } from '../support/targets.js'
 import type { FsMap, MdsInfo, MgrMap } from '@cephwire/maps'
 import type { ActiveMgr } from '../../src/daemons/locate.js'
 
@@ -137,10 +136,10 @@ const daemon = (gid: bigint) => ({ name: `m${gid}`, service: ServiceId.Mgr, addr
 /** A mgrmap stream that the test feeds by hand. */
 class Maps implements AsyncIterableIterator<MgrMap> {
   ended = false
-  #pending: ReturnType<typeof deferred<IteratorResult<MgrMap>>> | undefined
+  #pending: PromiseWithResolvers<IteratorResult<MgrMap>> | undefined
 
   next(): Promise<IteratorResult<MgrMap>> {
-    this.#pending = deferred()
+    this.#pending = Promise.withResolvers()
     return this.#pending.promise
   }
 

@@ -1,11 +1,10 @@
 import { expect } from 'chai'
 import { DaemonMaps } from '../../src/daemons/maps.js'
 import { settle } from '../support/fake-client.js'
-import { deferred } from '../support/targets.js'
 
 describe('DaemonMaps', () => {
   const { signal } = new AbortController()
-  let opened: ReturnType<typeof deferred<unknown>>[]
+  let opened: PromiseWithResolvers<unknown>[]
   let newest: number
   let maps: DaemonMaps
 
@@ -13,7 +12,7 @@ describe('DaemonMaps', () => {
     opened = []
     newest = 7
     const open = () => {
-      const next = deferred<unknown>()
+      const next = Promise.withResolvers<unknown>()
       opened.push(next)
       return { next: () => next.promise, end: () => undefined }
     }

@@ -13,7 +13,6 @@ import { explainTimeout } from '../../src/requests/timeout-cause.js'
 import { settle } from '../support/fake-client.js'
 import { FakeConnection } from '../support/fake-connection.js'
 import { received } from '../support/monmaps.js'
-import { deferred } from '../support/targets.js'
 import type { Ticket } from '@cephwire/auth'
 import type { Message } from '@cephwire/messenger'
 import type { Daemon } from '../../src/daemons/locate.js'
@@ -271,7 +270,7 @@ describe('tellDaemon()', () => {
   })
 
   it('tellDaemon() resends the command to the successor when the daemon is replaced before replying', async () => {
-    const replaced = deferred<undefined>()
+    const replaced = Promise.withResolvers<undefined>()
     const script = new Script(() => undefined, replies(reply(0, 'of the next')))
     let first = true
     const result = script.tell({
@@ -289,7 +288,7 @@ describe('tellDaemon()', () => {
   })
 
   it('tellDaemon() aborts the connection attempt when the daemon is replaced, and stops watching for failover afterwards', async () => {
-    const replaced = deferred<undefined>()
+    const replaced = Promise.withResolvers<undefined>()
     const signals: AbortSignal[] = []
     const script = new Script('silence', replies(reply(0, 'of the next')))
     const result = script.tell({

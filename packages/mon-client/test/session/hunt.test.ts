@@ -10,7 +10,7 @@ import { ConfigError, FsidMismatchError, MonHuntError, MonSessionError } from '.
 import { defaultMonClientOptions } from '../../src/options.js'
 import { Backoff } from '../../src/session/backoff.js'
 import { isConnectionDrop, hunt } from '../../src/session/hunt.js'
-import { deferred, seeded, target } from '../support/targets.js'
+import { seeded, target } from '../support/targets.js'
 import type { FakeClock } from '@cephwire/messenger/testing'
 import type { HuntInit } from '../../src/session/hunt.js'
 import type { MonTarget } from '../../src/session/targets.js'
@@ -104,7 +104,7 @@ describe('hunt()', () => {
   })
 
   it('hunt() tries three monitors in parallel and resolves with the first session', async () => {
-    const b = deferred<string>()
+    const b = Promise.withResolvers<string>()
     const h: Hunt = new Hunt(
       () => abcde,
       name => (name === 'b' ? b.promise : silent())
@@ -159,7 +159,7 @@ describe('hunt()', () => {
   const headStart = { headStart: 50, random: () => 0 }
 
   it('hunt() tries no other monitor when the first monitor opens a session within the headStart delay', async () => {
-    const first = deferred<string>()
+    const first = Promise.withResolvers<string>()
     const h = new Hunt(
       () => abcde,
       () => first.promise,
@@ -189,7 +189,7 @@ describe('hunt()', () => {
   })
 
   it('hunt() moves on to untried monitors when a round times out, and discards sessions that open late', async () => {
-    const late = deferred<string>()
+    const late = Promise.withResolvers<string>()
     const h: Hunt = new Hunt(
       () => abcde,
       (_name, _signal, round) =>
@@ -220,7 +220,7 @@ describe('hunt()', () => {
   })
 
   it('hunt() aborts the losing attempts and discards a session that opens despite the abort', async () => {
-    const a = deferred<string>()
+    const a = Promise.withResolvers<string>()
     const signals: AbortSignal[] = []
     const h: Hunt = new Hunt(
       () => abc,
@@ -423,7 +423,7 @@ describe('hunt()', () => {
     })
 
     it('hunt() resolves with a session that opens within the grace period after an auth rejection', async () => {
-      const c = deferred<string>()
+      const c = Promise.withResolvers<string>()
       const h: Hunt = new Hunt(
         () => abc,
         name => (name === 'c' ? c.promise : Promise.reject(refused()))
@@ -529,7 +529,7 @@ describe('hunt()', () => {
   })
 
   it('hunt() connects to no monitor when aborted while the monitor list is being resolved', async () => {
-    const targets = deferred<readonly MonTarget[]>()
+    const targets = Promise.withResolvers<readonly MonTarget[]>()
     const h = new Hunt(() => targets.promise, silent)
     await h.clock.advance(0)
     targets.resolve(abc)

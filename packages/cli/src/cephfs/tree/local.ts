@@ -23,7 +23,7 @@ const WINDOWS_DEVICE = /^(?:con|prn|aux|nul|conin\$|conout\$|(?:com|lpt)[\d¹²�
 
 /**
  * Converts a path to bytes, because Node would replace the bytes of a string that are not valid UTF-8. Windows has no such
- * names, and there Node 20 lifts the limit of 260 characters only for a string.
+ * names.
  */
 const raw = (path: string): PathLike => (process.platform === 'win32' ? path : toBuffer(encodeByteString(path)))
 

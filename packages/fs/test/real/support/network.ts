@@ -65,7 +65,7 @@ export class Network {
       }
     })
     this.#streams.add(stream)
-    socket.on('data', chunk => {
+    socket.on('data', (chunk: Buffer) => {
       if (type === 'mds' && this.#cutsAt('in')) return
       if (type === undefined) {
         type = DAEMON_TYPES[chunk[ENTITY_TYPE_OFFSET - received] ?? 0]

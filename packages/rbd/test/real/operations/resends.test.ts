@@ -27,6 +27,7 @@ for (const release of releasesUnderTest()) {
         },
         final: done => void socket.end(done)
       })
+      // @ts-expect-error Node takes a pair of its own streams, but the declarations have only that of web streams.
       const link = Duplex.from({ readable, writable }).once('close', () => socket.destroy())
       socket.on('error', error => link.destroy(error))
       return link
