@@ -45,6 +45,8 @@ const HANDLE_METHODS = {
 } as const
 /** Functions whose callback gets the two fields of the result. */
 const TRANSFERS: readonly string[] = ['read', 'readv', 'write', 'writev']
+/** Functions of node:fs that throw ENOTSUP. */
+const UNIMPLEMENTED: readonly string[] = ['glob', 'mkdtempDisposable', 'mkstemp', 'openAsBlob']
 
 /** Returns a function that throws ENOTSUP. */
 const refusal = (syscall: string, reason: string) => (): never => {
@@ -120,10 +122,8 @@ export function createCallbacks({
     )
   calls['exists'] = withCallback(exists, value => [value])
 
-  const missing = ['glob', 'mkdtempDisposable', 'openAsBlob'].map(
-    name => [name, refusal(name, 'not implemented')] as const
-  )
-  const syncNames = [...Object.keys(calls), 'glob', 'mkdtempDisposable'].map(name => `${name}Sync`)
+  const missing = UNIMPLEMENTED.map(name => [name, refusal(name, 'not implemented')] as const)
+  const syncNames = [...Object.keys(calls), ...UNIMPLEMENTED].map(name => `${name}Sync`)
   const withNative = (realpath: object): object => Object.assign(realpath, { native: realpath })
   const rethrow = (error: unknown): void => {
     if (error !== null) throw error as Error

@@ -37,6 +37,7 @@ export type {
   MkdirOptions,
   NameOptions,
   OpendirOptions,
+  OptionalStatOptions,
   ParallelOptions,
   RangeOptions,
   ReaddirOptions,

@@ -8,6 +8,8 @@ export interface StatsFs<T extends number | bigint = number> {
   readonly type: T
   /** Size of a block in bytes. */
   readonly bsize: T
+  /** Unit of `blocks`, `bfree` and `bavail` in bytes. It equals `bsize`. */
+  readonly frsize: T
   readonly blocks: T
   readonly bfree: T
   readonly bavail: T
@@ -39,6 +41,7 @@ export async function statfs(client: Client, call: Call, path: string): Promise<
   return {
     type: CEPH_SUPER_MAGIC,
     bsize: BLOCK_BYTES,
+    frsize: BLOCK_BYTES,
     blocks: Math.floor(total / BLOCK_BYTES),
     bfree,
     bavail: bfree,

@@ -84,6 +84,12 @@ export interface StatOptions extends CallOptions {
   readonly bigint?: boolean | undefined
 }
 
+/** Options of `stat()` for a path that may not exist. */
+export interface OptionalStatOptions extends StatOptions {
+  /** If false, the result for a missing path is undefined. Default: true. */
+  readonly throwIfNoEntry?: boolean | undefined
+}
+
 /** Options of `mkdir()`. */
 export interface MkdirOptions extends CallOptions {
   /** Whether missing ancestors are created, and an existing directory is not an error. Default: false. */
@@ -249,6 +255,10 @@ export const readdirKinds = {
   withFileTypes: 'boolean'
 } as const satisfies OptionKinds<ReaddirOptions>
 export const statKinds = { bigint: 'boolean', ...callKinds } as const satisfies OptionKinds<StatOptions>
+export const optionalStatKinds = {
+  throwIfNoEntry: 'boolean',
+  ...statKinds
+} as const satisfies OptionKinds<OptionalStatOptions>
 export const mkdirKinds = {
   recursive: 'boolean',
   mode: 'any',

@@ -186,13 +186,31 @@ describeWithTestbed(testbed => {
       expect(results).to.deep.equal([['EBADF'], ['EBADF']])
     })
 
-    it('fs.promises.stat() can be passed to map(), and a copy of a Stats or a Dirent knows its type', async () => {
+    it('fs.promises.stat() can be passed to map()', async () => {
+      const { fs, dir } = await testbed.begin()
+      const [stats] = await Promise.all(
+        [dir].map(fs.callbacks.promises.stat as (path: string) => Promise<nodeFs.Stats>)
+      )
+      expect(stats!.isDirectory()).to.equal(true)
+    })
+
+    it('stat() with throwIfNoEntry: false gives undefined for a missing path, also below a file', async () => {
+      const results = await compare(async ({ promises }, dir) => {
+        await promises.writeFile(`${dir}/f`, 'one')
+        const sizeOf = async (name: string): Promise<number | undefined> =>
+          (await promises.stat(`${dir}/${name}`, { throwIfNoEntry: false }))?.size
+        return Promise.all(['f', 'missing', 'f/below'].map(sizeOf))
+      })
+      expect(results).to.deep.equal([3, undefined, undefined])
+    })
+
+    it('a copy of a Stats or a Dirent knows its type', async () => {
       const results = await compare(async ({ promises }, dir) => {
         await promises.writeFile(`${dir}/f`, '')
-        const stats = await Promise.all([dir].map(promises.stat as (path: string) => Promise<nodeFs.Stats>))
+        const stats = await promises.stat(dir)
         const copyOf = <T extends object>(value: T): T =>
           Object.setPrototypeOf({ ...value }, Reflect.getPrototypeOf(value)) as T
-        return [...stats, ...(await promises.readdir(dir, { withFileTypes: true }))].map(each => copyOf(each).isFile())
+        return [stats, ...(await promises.readdir(dir, { withFileTypes: true }))].map(each => copyOf(each).isFile())
       })
       expect(results).to.deep.equal([false, true])
     })
@@ -210,7 +228,7 @@ describeWithTestbed(testbed => {
       expect(results).to.deep.equal(['f', 'ERR_DIR_CLOSED'])
     })
 
-    it('wrong arguments of cp(), open() and symlink() have the error codes of Node 20', async () => {
+    it('wrong arguments of cp(), open() and symlink() have the error codes of Node', async () => {
       const { fs, dir } = await testbed.begin()
       await fs.mkdir(`${dir}/d/sub`, { recursive: true })
       await Promise.all([
@@ -225,7 +243,7 @@ describeWithTestbed(testbed => {
         ['ERR_FS_CP_EINVAL', () => fs.cp(`${dir}/d`, `${dir}/d/sub/x`)],
         ['ERR_FS_EISDIR', () => fs.cp(`${dir}/d`, `${dir}/missing/x`)],
         ['ERR_OUT_OF_RANGE', () => fs.open(`${dir}/f`, 2 ** 32)],
-        ['ERR_FS_INVALID_SYMLINK_TYPE', () => fs.symlink('a', `${dir}/s`, 'other')]
+        ['ERR_INVALID_ARG_VALUE', () => fs.symlink('a', `${dir}/s`, 'other')]
       ] as const) {
         expect(await rejection(call())).to.include({ code })
       }

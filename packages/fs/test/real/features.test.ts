@@ -154,8 +154,8 @@ describeWithTestbed(testbed => {
       expect(await fs.readFile(`/.snap/${name}/a/b/file`, 'utf8')).to.equal('monday')
       expect(await read(`${subvolume}/.snap/monday/uuid/a/b/file`)).to.equal('monday')
       expect(await read(`${root}/a/b/file`)).to.equal('tuesday')
-      const { blocks, bsize } = await fs.statfs('/')
-      expect(blocks * bsize).to.equal(4 * MiB)
+      const { blocks, bsize, frsize } = await fs.statfs('/')
+      expect([blocks * bsize, blocks * frsize]).to.deep.equal([4 * MiB, 4 * MiB])
       expect(await codeOf(fs.writeFile('/a/large', Buffer.alloc(5 * MiB)))).to.equal('EDQUOT')
     })
 
