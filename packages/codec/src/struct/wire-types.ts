@@ -260,16 +260,22 @@ export function adapt<T, J>(type: WireType<T, J>, changes: NoInfer<Partial<WireT
 /** Most long lists hold u32. They get loops of their own, without a call for each element. */
 const isU32 = (item: SomeWireType): boolean => item === u32
 
+/** Minimum length of a list of u32 for which a DataView pays. */
+const MIN_BULK_U32S = 64
+
 function decodeU32s(r: Reader, count: number): number[] {
   const items = new Array<number>(count)
-  for (let i = 0; i < count; i++) items[i] = r.u32()
+  if (count < MIN_BULK_U32S) {
+    for (let i = 0; i < count; i++) items[i] = r.u32()
+    return items
+  }
+  const bytes = r.bytes(4 * count)
+  const view = new DataView(bytes.buffer, bytes.byteOffset)
+  for (let i = 0; i < count; i++) items[i] = view.getUint32(4 * i, true)
   return items
 }
 
 const isU32Value = (value: unknown): boolean => typeof value === 'number' && value === value >>> 0
-
-/** Minimum length of a list of u32 for which a view of the output pays. */
-const MIN_BULK_U32S = 64
 
 /** Writes the elements up to the first that is no u32, and returns their number. */
 function encodeU32s(w: Writer, items: readonly unknown[]): number {
