@@ -50,6 +50,11 @@ describe('OsdSession', () => {
       expect([await calls[0], await calls[2]]).to.deep.equal(['', 'new'])
     })
 
+    it('a read with a large input waits for the handshake, whose timeout it could exceed on a slow link', async () => {
+      const keys = Array.from({ length: 1000 }, (_, i) => `a key with number ${i}`)
+      expect(await roundTripsOf(() => pool.getOmap('a', keys))).to.equal(5)
+    })
+
     it('a read that was sent with a handshake that then fails is sent again', async () => {
       const read = pool.read('a', 'utf8')
       await s.time.advance(3.25 * ROUND_TRIP_MS)
