@@ -1,12 +1,15 @@
 import { execFile } from 'node:child_process'
-import { mkdtemp, readdir, readFile, realpath, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, realpath, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { rejection } from '@cephwire/testing/async'
+import { itWith } from '@cephwire/testing/needs'
 import { buildSync } from 'esbuild'
 import { expect } from 'chai'
+import { writeTo } from '../../src/transfer/output.ts'
 
-describe("An export to a file under Node's permission model", () => {
+describe('An export to a file', () => {
   let directory: string
   beforeEach(async () => {
     directory = await realpath(await mkdtemp(join(tmpdir(), 'cephwire-export-')))
@@ -45,5 +48,16 @@ describe("An export to a file under Node's permission model", () => {
   it('an export that may not read its directory names the flags, and writes nothing', async () => {
     expect(await exportWith('write')).to.match(/^ERR_ACCESS_DENIED .*--allow-fs-read and --allow-fs-write/)
     expect(await readdir(directory)).to.deep.equal([])
+  })
+
+  itWith('an export whose directory is replaced rejects with the error of the system', ['POSIX'], async () => {
+    const inner = join(directory, 'inner')
+    await mkdir(inner)
+    async function* exported(): AsyncGenerator<Buffer[]> {
+      yield [Buffer.from('data')]
+      await rename(inner, join(directory, 'moved'))
+      await writeFile(inner, '')
+    }
+    expect(await rejection(writeTo(join(inner, 'disk'), exported(), {}))).to.have.property('code', 'ENOTDIR')
   })
 })
