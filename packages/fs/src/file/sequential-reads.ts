@@ -19,6 +19,9 @@ import type { FileId } from './objects.ts'
 const MAX_READ_BYTES = 256 * 1024
 /** Number of adjacent reads that start the read-ahead. Two are often just a header and its record. */
 const MIN_STREAK = 3
+/** The same after a read-ahead that has served less than MIN_USEFUL_BYTES, as it does for a slow reader or for short runs between seeks. */
+const MIN_STREAK_AFTER_WASTE = 64
+const MIN_USEFUL_BYTES = 64 * 1024
 /** Time within which the handle has to consume a chunk, or its read-ahead is dropped. */
 const CHUNK_LIFETIME_MS = 1000
 /** Maximum number of handles of one client that read ahead. Each holds a chunk beside its window. */
@@ -40,6 +43,7 @@ class Cursor {
   isStopped = false
   readonly #source: ReadSource
   readonly #lease: CacheLease
+  readonly #start: number
   readonly #end: number
   readonly #controller = new AbortController()
   #chunks: AsyncGenerator<Buffer, void, undefined> | undefined
@@ -55,6 +59,7 @@ class Cursor {
     this.position = start
     this.#source = source
     this.#lease = lease
+    this.#start = start
     this.#end = end
     // Each read that waits has its own signal and timeout.
     const background = new Call(client.calls, call, { signal: this.#controller.signal, timeout: 0 })
@@ -64,6 +69,11 @@ class Cursor {
     this.#chunks = new ReadAhead({ read, start, end, awaitedEnd, clock: client.calls.clock })[Symbol.asyncIterator]()
     lease.onEnd.add(this.stop)
     client.readAheadCount++
+  }
+
+  /** Whether the handle has requested only a small part of the first chunk. */
+  get isWasted(): boolean {
+    return this.position < Math.min(this.#start + MIN_USEFUL_BYTES, this.#end)
   }
 
   /** Fills a buffer with the next bytes. The result is false if the cursor stops before it has them all. */
@@ -163,7 +173,8 @@ export class SequentialReads {
     if (this.#cursor?.isStopped === false && this.#cursor.position === position) return this.#cursor.read(call, into)
     if (this.#streak?.lease !== lease || this.#streak.end !== position) this.#streak = { lease, count: 0, end: 0 }
     this.#streak.end = position + into.length
-    if (++this.#streak.count < MIN_STREAK || this.#streak.end === size) return false
+    const minStreak = this.#cursor?.isWasted === true ? MIN_STREAK_AFTER_WASTE : MIN_STREAK
+    if (++this.#streak.count < minStreak || this.#streak.end === size) return false
     this.stop()
     if (this.#source.client.readAheadCount >= MAX_READ_AHEADS) return false
     this.#cursor = new Cursor(this.#source, call, lease, position, size)

@@ -73,6 +73,24 @@ describe('small sequential reads of a file handle', () => {
     }
   })
 
+  it('short runs of reads between seeks start one read-ahead, and a long run starts the next', async () => {
+    const { scene, handle } = await open()
+    for (let run = 1; run <= 10; run++) {
+      for (let i = 0; i < 4; i++) await handle.read(Buffer.alloc(BLOCK), { position: (run * 10 + i) * BLOCK })
+    }
+    expect(scene.osds.ops).to.have.length(3 + 9 * 4)
+    await readBlocks(handle, 256)
+    expect(scene.osds.ops).to.have.length.below(3 + 9 * 4 + 64 + 10)
+  })
+
+  it('a reader that has let a read-ahead expire does not start another one at once', async () => {
+    const { scene, handle } = await open()
+    await readBlocks(handle, 3)
+    await scene.settle(1000)
+    await readBlocks(handle, 10)
+    expect(scene.client.readAheadCount).to.equal(0)
+  })
+
   const changes: Readonly<Record<string, (scene: Scene) => unknown>> = {
     'a revoke of Fc': ({ mds }) => mds.caps(CapOp.Revoke, { caps: READ_WRITE, size }),
     'a revoke of Fr': ({ mds }) => mds.caps(CapOp.Revoke, { caps: CACHING & ~Cap.FileRd, size }),
