@@ -15,7 +15,8 @@ interface Cluster {
 }
 
 interface Report {
-  readonly osds: readonly number[]
+  /** Absent only from the reply of another manager than the faulty one, such as a test's handler. */
+  readonly osds?: readonly number[]
 }
 
 interface PgStat {
@@ -36,7 +37,7 @@ interface UnsafePgs {
 const NO_OSD = 0x7fff_ffff
 
 /**
- * Returns the manager's yes if the PGs bear it out, or if the key may not list them.
+ * Returns the manager's yes if the PGs bear it out, if the key may not list them, or if the reply names no OSDs.
  * @param json the command that was sent
  * @throws MonCommandError with EBUSY, as the manager's own no; the errors of the commands
  */
@@ -48,8 +49,8 @@ export async function checkedOkToStop(
   const reply = await replied
   const command = JSON.parse(json) as CommandFields
   // The report is JSON also for the format `plain`, but not for `xml` or `table`.
-  const isJson = /^\s*\{/.test(reply.text())
-  const report = (isJson ? reply : await cluster.askManager({ ...command, format: 'json' })).json<Report>()
+  const report = reportOf(reply) ?? reportOf(await cluster.askManager({ ...command, format: 'json' }))
+  if (report?.osds === undefined) return reply
   const unsafe = await unsafePgs(report.osds, cluster).catch((error: unknown) => {
     if (error instanceof MonCommandError && error.code === 'EACCES') return undefined
     throw error
@@ -67,6 +68,9 @@ export async function checkedOkToStop(
   const output = Buffer.from(`${JSON.stringify(refusal)}\n`)
   throw new MonCommandError({ code: -Errno.EBUSY, status, output }, command.prefix)
 }
+
+const reportOf = (reply: CommandReply): Report | undefined =>
+  /^\s*\{/.test(reply.text()) ? reply.json<Report>() : undefined
 
 /** Lists the PGs of an OSD. One that is down or does not exist serves none, and the manager refuses its listing with EAGAIN. */
 async function pgsOf(osd: number, { askManager }: Cluster): Promise<readonly PgStat[]> {

@@ -69,4 +69,13 @@ describe('A yes of osd ok-to-stop', () => {
   it('ok-to-stop with max returns only the named OSDs if those that the manager has added are unsafe', async () => {
     expect((await okToStop({ acting: [0, 1, 2] }, { max: 2 })).json()).to.deep.include({ osds: [0] })
   })
+
+  for (const output of ['', 'fine', '{"ok_to_stop":true}']) {
+    it(`a yes of ok-to-stop from a test's handler stands if its output is '${output}'`, async () => {
+      const reply = commandReplyOf({ r: 0, rs: '' }, Buffer.from(output), { prefix: 'x' })
+      const ask = (): Promise<CommandReply> => Promise.resolve(reply)
+      const json = JSON.stringify({ prefix: 'osd ok-to-stop', ids: ['0'] })
+      expect(await checkedOkToStop(json, ask(), { askManager: ask, askMonitors: ask })).to.equal(reply)
+    })
+  }
 })
