@@ -72,6 +72,9 @@ function optionValue(name: string, value: string): string {
   return name.startsWith('debug_') && /^\d+$/.test(value) ? `${value}/${value}` : value
 }
 
+/** Matches an option of a module that is packaged apart from the manager, so that the recorded names lack it. */
+const UNRECORDED = /^mgr\/(cephadm|dashboard|diskprediction_local|k8sevents|mds_autoscaler|nvmeof|rgw|rook)\/./
+
 let knownNames: ReadonlySet<string> | undefined
 
 function checkKnown(name: string): string {
@@ -85,7 +88,7 @@ function checkKnown(name: string): string {
       })
   )
   // The option of a module may be set for one manager, as `mgr/MODULE/MANAGER/OPTION`.
-  if (knownNames.has(name.replace(/^(mgr\/[^/]+\/)[^/]+\//, '$1'))) return name
+  if (UNRECORDED.test(name) || knownNames.has(name.replace(/^(mgr\/[^/]+\/)[^/]+\//, '$1'))) return name
   throw fail(Errno.EINVAL, `unrecognized config option '${name}'`)
 }
 

@@ -31,6 +31,14 @@ describe('Commands', () => {
       for (const prefix of ['osd dump', 'mgr dump', 'fs dump']) expect(await json(prefix)).to.include({ epoch: 2 })
     })
 
+    it('config set accepts the options of separately packaged modules, and refuses those of an unknown module', async () => {
+      const set = (name: string): Promise<string> => replay.text({ prefix: 'config set', who: 'mgr', name, value: '1' })
+      for (const name of ['mgr/dashboard/server_port', 'mgr/cephadm/autotune_interval']) await set(name)
+      await set('mgr/dashbaord/server_port').catch(() => undefined)
+      const names = ((await json('config dump')) as { readonly name: string }[]).map(({ name }) => name)
+      expect(names).to.have.members(['mgr/dashboard/server_port', 'mgr/cephadm/autotune_interval'])
+    })
+
     it('health reports a check from health.set() until it is cleared', async () => {
       const { health } = replay.cluster
       health.set('SLOW_OPS', { severity: 'HEALTH_ERR', summary: '2 slow ops', detail: ['osd.0', 'osd.1'] })
