@@ -187,16 +187,6 @@ function statsByPg(map: OsdMap, id: bigint, { pgNum }: PgPool, store: ObjectStor
   return pgs
 }
 
-/** Returns the counters of a whole pool. */
-export function poolContentStats(store: ObjectStore, id: bigint): Pick<ObjectStats, 'objects' | 'bytes'> {
-  const stats = sumStats([])
-  for (const { head, clones } of store.withClones(id)) {
-    if (head !== undefined) countObject(stats, head)
-    for (const { content } of clones) countObject(stats, content)
-  }
-  return stats
-}
-
 function countObject(pg: ObjectStats, { data, omap, omapHeader }: ObjectContent): void {
   pg.objects++
   pg.bytes += data.length

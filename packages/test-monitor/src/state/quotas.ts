@@ -1,5 +1,4 @@
 import { PoolFlag } from '@cephwire/maps'
-import { poolContentStats } from './pgmap.ts'
 import type { PgPool } from '@cephwire/maps'
 import type { ClusterState } from './cluster-state.ts'
 
@@ -15,7 +14,7 @@ export const hasQuota = ({ quotaMaxBytes, quotaMaxObjects }: PgPool): boolean =>
 export function applyQuotas({ osdmap, mgrmap, objects }: ClusterState, id: bigint): void {
   const pool = osdmap.map.pools.get(id)
   if (pool === undefined || !mgrmap.map.available) return
-  const stats = poolContentStats(objects, id)
+  const stats = objects.usageOf(id)
   const hasReached = (used: number, quota: bigint): boolean => quota > 0n && used >= quota
   const isFull = hasReached(stats.bytes, pool.quotaMaxBytes) || hasReached(stats.objects, pool.quotaMaxObjects)
   if (isFull === ((pool.flags & PoolFlag.FULL_QUOTA) !== 0n)) return
