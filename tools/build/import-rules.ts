@@ -27,7 +27,7 @@ function importsOf(file: string) {
   return cache.get(file)!.imports
 }
 
-/** Returns a chain of imports that leads from a file to one that matches, or undefined if there is none. */
+/** Returns an import path from a file to a matching file, or undefined if there is none. */
 function findChain(from: string, matches: (file: string) => boolean, visited: Set<string>): string[] | undefined {
   if (matches(from)) return [from]
   if (visited.has(from)) return undefined

@@ -48,7 +48,7 @@ export type SessionView =
       readonly cause: string | undefined
       /** Diagnosis of a failed first connection, for a model that has no `monitors` yet. */
       readonly reason?: 'no quorum' | 'no monitor reachable' | undefined
-      /** What that connection has found at each address, such as `connection refused`, in the order of the addresses. */
+      /** Outcome of that connection at each address, such as `connection refused`, in the order of the addresses. */
       readonly attempts?: readonly { readonly addr: string; readonly finding: string }[] | undefined
       readonly previousMonitor: string | undefined
     }

@@ -5,7 +5,7 @@ import { sized } from '../sweep.ts'
 import type { Program, Release } from './releases.ts'
 import { missingCeph } from './releases.ts'
 
-/** What a suite with real Ceph requires. */
+/** Requirements of a suite with real Ceph. */
 export interface CephNeeds {
   /** Default: `pacific`, the host's packages. */
   readonly release?: Release

@@ -6,7 +6,7 @@ import { temporaryDirectory } from '../support/files.ts'
 import { fakeIo } from '../support/io.ts'
 import type { TestCluster } from '@cephwire/test-monitor'
 
-/** What deployment tools write into ceph.conf besides the fsid and the monitors. */
+/** Settings that deployment tools write into ceph.conf besides the fsid and the monitors. */
 const ordinary = {
   Proxmox: `auth_client_required = cephx\nauth_cluster_required = cephx\nauth_service_required = cephx
     cluster_network = 10.0.1.1/24\npublic_network = 10.0.0.1/24\nmon_allow_pool_delete = true\nms_bind_ipv4 = true
