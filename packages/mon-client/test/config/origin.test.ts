@@ -5,6 +5,7 @@ import { inheritOptions } from '@cephwire/mon-client/internal'
 import { createTestCluster } from '@cephwire/test-monitor'
 import { rejection, until } from '@cephwire/testing/async'
 import { setEnvironment } from '@cephwire/testing/environment'
+import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { temporaryDirectory } from '../real-tools.ts'
 import type { MonClient, MonClientOptions } from '@cephwire/mon-client'
@@ -56,20 +57,26 @@ describe('The settings of a client after its process has changed', () => {
     expect((await open(inheritOptions(client))).config.entity.name).to.equal(name)
   })
 
-  it('a relative keyring path with .. after a symbolic link names the same file as for the system', async function () {
-    if (process.platform === 'win32') this.skip()
-    for (const directory of ['target', 'elsewhere']) mkdirSync(directory)
-    symlinkSync('../target', 'elsewhere/link')
-    await open({ conf: 'my.conf', name, keyring: 'elsewhere/link/../keyring' })
-  })
+  itWith(
+    'a relative keyring path with .. after a symbolic link names the same file as for the system',
+    ['POSIX'],
+    async () => {
+      for (const directory of ['target', 'elsewhere']) mkdirSync(directory)
+      symlinkSync('../target', 'elsewhere/link')
+      await open({ conf: 'my.conf', name, keyring: 'elsewhere/link/../keyring' })
+    }
+  )
 
-  it('the search for a keyring skips a relative path if the working directory has been removed', async function () {
-    if (process.platform === 'win32') this.skip()
-    mkdirSync('gone')
-    process.chdir('gone')
-    rmSync(join(home, 'gone'), { recursive: true })
-    await open({ conf: join(home, 'my.conf'), name, keyring: `keyring,${join(home, 'keyring')}` })
-  })
+  itWith(
+    'the search for a keyring skips a relative path if the working directory has been removed',
+    ['POSIX'],
+    async () => {
+      mkdirSync('gone')
+      process.chdir('gone')
+      rmSync(join(home, 'gone'), { recursive: true })
+      await open({ conf: join(home, 'my.conf'), name, keyring: `keyring,${join(home, 'keyring')}` })
+    }
+  )
 
   it('a derived client ignores a CEPH_ARGS that was set later, and follows an option that it is given', async () => {
     const client = await open({ conf: 'my.conf', name })
