@@ -1,5 +1,7 @@
 import { setTimeout } from 'node:timers/promises'
-import { existsSync, readFileSync } from 'node:fs'
+import { appendFileSync, existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { until } from '@cephwire/testing/async'
 import { expect } from 'chai'
 import type { Cluster } from '@cephwire/testing/ceph'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
@@ -92,5 +94,16 @@ describeWithCeph('startCluster with more daemons', { programs: ['ceph-mgr', 'cep
     await using cluster = await startCluster({ monitors: 1, mgr: true, osds: 1 })
     const { stdout } = await cluster.ceph(['osd', 'stat', '--format', 'json'])
     expect(JSON.parse(stdout.toString())).to.include({ num_osds: 1, num_up_osds: 1 })
+  })
+
+  it("a manager is restarted after a crash in Python's GIL, and after no other crash", async () => {
+    await using cluster = await startCluster({ monitors: 1, mgr: true })
+    await cluster.addManager('y')
+    await until('mgr.y is a standby', async () => (await cluster.ask('mgr stat'))['num_standby'] === 1)
+    const managers = ['mgr.x', 'mgr.y'].map(name => cluster.daemons.get(name)!)
+    appendFileSync(join(cluster.dir, 'log/mgr.x.out'), ' 4: (Gil::~Gil()+0x49)\n')
+    for (const manager of managers) manager.signal('SIGSEGV')
+    await until('both have crashed', () => managers.every(({ running }) => !running))
+    expect(['mgr.x', 'mgr.y'].map(name => cluster.daemons.get(name)!.running)).to.deep.equal([true, false])
   })
 })

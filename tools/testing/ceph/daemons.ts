@@ -42,6 +42,21 @@ async function startManager(owner: Owner, home: Home, shell: Shell, modules: rea
 export async function spawnManager(owner: Owner, home: Home, shell: Pick<Shell, 'ask'>, id: string): Promise<void> {
   const keyring = await makeKey(home, shell, `mgr.${id}`, "mon 'allow profile mgr' osd 'allow *' mds 'allow *'")
   start(owner, home, `mgr.${id}`, home.manager('-i', id, '--keyring', keyring))
+  restartAfterPythonRace(owner, home, `mgr.${id}`)
+}
+
+/**
+ * Restarts a manager that crashes while it releases Python's GIL, as systemd would. Debian's Reef, on Python 3.13, sometimes does after
+ * a module's command to the monitors. Any other crash fails the test.
+ */
+function restartAfterPythonRace(owner: Owner, home: Home, name: string): void {
+  const daemon = owner.daemons.get(name)!
+  daemon.onSegfault(() => {
+    if (!home.logTail(name, Infinity).includes('Gil::~Gil()')) return
+    console.warn(`${name} has crashed in Python's GIL, and is restarted`)
+    owner.daemons.set(name, daemon.again())
+    restartAfterPythonRace(owner, home, name)
+  })
 }
 
 /** Starts `mds.ID`, which becomes a standby shortly afterwards. */

@@ -98,6 +98,7 @@ export class Daemon {
   readonly #exited: Promise<void>
   /** Starts a new daemon with the same arguments. */
   readonly again: () => Daemon
+  #isEnding = false
 
   constructor(command: readonly string[], output: string) {
     this.again = () => new Daemon(command, output)
@@ -122,6 +123,13 @@ export class Daemon {
     return living.has(this.#child)
   }
 
+  /** Calls a function if the daemon dies of SIGSEGV before `end()`. */
+  onSegfault(listener: () => void): void {
+    this.#child.once('exit', (_code, signal) => {
+      if (signal === 'SIGSEGV' && !this.#isEnding) listener()
+    })
+  }
+
   /** Sends a signal. After SIGSTOP, waits until the daemon has stopped. */
   signal(signal: NodeJS.Signals): void {
     if (!this.running) return
@@ -134,6 +142,7 @@ export class Daemon {
    * signal.
    */
   async end(signal: NodeJS.Signals = 'SIGTERM', timeout = 5_000): Promise<void> {
+    this.#isEnding = true
     this.signal(signal)
     this.signal('SIGCONT')
     const timer = setTimeout(() => this.signal('SIGKILL'), timeout)
