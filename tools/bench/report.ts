@@ -40,8 +40,11 @@ export function describeMachine(): string {
   ].join(', ')
 }
 
-/** Returns the median of an odd number of values. */
-export const median = (numbers: readonly number[]): number => numbers.toSorted((a, b) => a - b)[numbers.length >> 1]!
+/** Returns the middle value, or the mean of the two middle values. */
+export function median(numbers: readonly number[]): number {
+  const sorted = numbers.toSorted((a, b) => a - b)
+  return (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2
+}
 
 /** Summarizes the rounds. Each ratio is taken within one round, so that drift of the machine cancels out. */
 export function compare(
