@@ -26,14 +26,15 @@ const folder = cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'cephwire-progra
 /** Returns a path in the temporary directory of this run. */
 export const path = (name: string): string => join(folder, name)
 
-/** Runs a program to its end. `code` is null if it could not be started. */
+/** Runs a program to its end. `code` is null if it could not be started, or was killed at the timeout. */
 export async function run(
   [program = '', ...args]: string[],
-  env = {}
+  env = {},
+  timeout = TIMEOUT_MS
 ): Promise<{ stdout: string; stderr: string; code: number | null }> {
   const child = spawn(program, args, {
     env: { ...baseEnv, ...env },
-    timeout: TIMEOUT_MS,
+    timeout,
     stdio: ['ignore', 'pipe', 'pipe']
   })
   const output = { stdout: '', stderr: '' }
@@ -46,8 +47,8 @@ export async function run(
 }
 
 /** Runs a program that must succeed, and returns its stdout. */
-export async function must(command: string[], env?: NodeJS.ProcessEnv): Promise<string> {
-  const { code, stdout, stderr } = await run(command, env)
+export async function must(command: string[], env?: NodeJS.ProcessEnv, timeout?: number): Promise<string> {
+  const { code, stdout, stderr } = await run(command, env, timeout)
   assert.equal(code, 0, `${command.join(' ')}: exit code ${code}: ${stderr}${stdout}`)
   return stdout
 }

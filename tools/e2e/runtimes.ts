@@ -138,6 +138,8 @@ const files = {
   'vitest.spec.mjs': `${load}import { test, vi } from 'vitest'\n${testsWith('vi')}`,
   'package.json': '{ "private": true, "type": "module", "jest": { "transform": {} } }\n'
 }
+/** The runtimes are several hundred MB, which npm may have to download and unpack on a busy machine. */
+const INSTALL_TIMEOUT_MS = 600_000
 const bin = (name: string) => `node_modules/.bin/${name}`
 const runtimes = {
   Node: [process.execPath, 'program.mjs'],
@@ -163,7 +165,7 @@ await runTests({}, async () => {
   const packed = await must(['npm', 'pack', '--silent', '--ignore-scripts', ...directories], process.env)
   const programs = Object.entries(PROGRAMS).flatMap(([name, program]) => (isSelected(name) ? program : []))
   const install = ['npm', 'install', '--no-audit', '--no-fund', '--foreground-scripts']
-  await must([...install, ...packed.trim().split('\n').map(path), ...programs], process.env)
+  await must([...install, ...packed.trim().split('\n').map(path), ...programs], process.env, INSTALL_TIMEOUT_MS)
   const cluster = cleanup.use(await startCluster({ monitors: 1, osds: 1, mds: 1 }))
   await cluster.createFileSystem('files')
   await cluster.ceph(['osd', 'pool', 'create', 'data', '1'])
