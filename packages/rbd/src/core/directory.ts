@@ -136,6 +136,10 @@ export async function reserveIdObject({ pool, name }: NamedImage, options: OpOpt
   await pool.writeOp(idOid(name)).create().run(options)
 }
 
+/** Returns whether the `rbd_id.NAME` object exists without an ID. */
+export const isIdObjectReserved = async ({ pool, name }: NamedImage, options: OpOptions): Promise<boolean> =>
+  (await ignoreErrno('ENOENT', pool.stat(idOid(name), options)))?.size === 0
+
 /**
  * Creates the `rbd_id.NAME` object, unless it already exists with the same image ID.
  * @param settings.isReserved whether an empty object belongs to this image

@@ -4,7 +4,7 @@
 import { shell } from '@cephwire/internal'
 import { TrashSource, TrashState } from '../cls/lifecycle.ts'
 import * as cls from '../cls/rbd.ts'
-import { findId, listedId, lookUp, notFoundError, removeIdObject } from '../core/directory.ts'
+import { findId, isIdObjectReserved, listedId, lookUp, notFoundError, removeIdObject } from '../core/directory.ts'
 import { throwAfterCleanup } from '../core/errors.ts'
 import { withFullTry } from '../core/full-pool.ts'
 import { headerOid } from '../core/header.ts'
@@ -87,17 +87,19 @@ interface RemovalSettings {
   readonly isIncomplete?: boolean
 }
 
+/** Returns whether an image has never been published under its name. */
+async function isUnpublished(image: NamedImage, { header, options }: LockedOperation): Promise<boolean> {
+  // The mark is removed one op before the ID is stored.
+  if (!isBeingCreated(header)) return isIdObjectReserved(image, options)
+  // A restore from the trash lets Ceph's clients use a marked image, so its snapshots may be the user's.
+  return (await findId(image.pool, image.name, options)) !== image.id
+}
+
 /** Removes the snapshots that an unfinished import or copy has made. `rbd snap purge` could not open that image by name. */
-async function purgeIncomplete(
-  { pool, id, name }: NamedImage,
-  operation: LockedOperation,
-  isIncomplete: boolean
-): Promise<void> {
+async function purgeIncomplete(image: NamedImage, operation: LockedOperation, isIncomplete: boolean): Promise<void> {
   const snapshots = operation.header.snapshots.filter(({ kind }) => kind === cls.SnapshotKind.User)
   if (snapshots.length === 0) return
-  // A restore from the trash lets Ceph's clients use a marked image, so its snapshots may be the user's.
-  if (!isIncomplete && (!isBeingCreated(operation.header) || (await findId(pool, name, operation.options)) === id))
-    return
+  if (!isIncomplete && !(await isUnpublished(image, operation))) return
   await assertNotOpen(operation)
   for (const { id, protected: isProtected } of snapshots) {
     if (isProtected) await unprotectSnapshot(operation.image, id, operation.options)

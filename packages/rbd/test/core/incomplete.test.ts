@@ -134,4 +134,12 @@ describe('An image whose operation was interrupted', () => {
     await f.pool.remove('rbd_id.disk')
     expect(await rejection(f.rbd.remove('rbd/disk'))).to.include({ code: 'ENOTEMPTY' })
   })
+
+  it('remove() takes a deep copy that was killed between the removal of its mark and the storing of its ID', async () => {
+    await image.deepCopy('rbd/new')
+    await f.pool.truncate('rbd_id.new', 0)
+    expect(await rejection(f.rbd.open('rbd/new'))).to.match(/run rbd rm rbd\/new/)
+    await f.rbd.remove('rbd/new')
+    expect((await collect(f.rbd.list('rbd'))).map(({ name }) => name)).to.deep.equal(['disk'])
+  })
 })
