@@ -47,6 +47,8 @@ const QUIET = ['--log-to-stderr=false', '--err-to-stderr=false']
 
 /** Pattern of the log line that `ceph` writes for a failed connect, regardless of any option. */
 const CONNECT_LOG_LINE = /^\d{4}-\d\d-\d\dT\S+ [\da-f]+ +-?\d+ /
+/** Pattern of the line with which `cephwire` names a failed line of stdin. Without it, the errors of both programs are compared. */
+const FAILED_LINE = /^cephwire: line \d+ of the input has failed$/
 
 /** Runs `ceph` and this program against one cluster. */
 export class SideBySide {
@@ -135,7 +137,9 @@ export class SideBySide {
         : neutral
       return (command.rules ?? []).reduce((left, rule) => rules[rule](left), nameless)
     }
-    const lines = ended.stderr.split('\n').filter(line => line !== '' && !CONNECT_LOG_LINE.test(line))
+    const lines = ended.stderr
+      .split('\n')
+      .filter(line => line !== '' && !CONNECT_LOG_LINE.test(line) && !FAILED_LINE.test(line))
     return {
       // latin1 maps each byte to one character, which preserves binary output.
       stdout: comparable(ended.stdout.toString('latin1')),

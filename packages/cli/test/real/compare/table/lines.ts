@@ -13,10 +13,10 @@ export const lines: Group = {
     typed(''),
     typed('fsid\n'),
     typed('fsid'),
-    { ...typed('osd pool get nopool size\n\nfsid\n'), differs: { failedLine: ['exitCode', 'stderr'] } },
-    { ...typed('nonsense\n'), differs: { choices: ['advice'], failedLine: ['exitCode', 'stderr'] } },
-    { ...typed('config-key get "no key"\nfsid\n'), differs: { failedLine: ['exitCode', 'stderr'] } },
-    { ...typed('tell mon.a version\n'), differs: { failedLine: ['exitCode', 'stderr'] } },
+    { ...typed('osd pool get nopool size\n\nfsid\n'), differs: { failedLine: ['exitCode'] } },
+    { ...typed('nonsense\n'), differs: { choices: ['advice'], failedLine: ['exitCode'] } },
+    { ...typed('config-key get "no key"\nfsid\n'), differs: { failedLine: ['exitCode'] } },
+    { ...typed('tell mon.a version\n'), differs: { failedLine: ['exitCode'] } },
     { words: ['-f', 'json'], stdin: Buffer.from('fsid\nosd ls -f plain'), differs: { lines: ['stdout'] } }
   ]
 }
