@@ -89,10 +89,14 @@ interface RemovalSettings {
 
 /** Returns whether an image has never been published under its name. */
 async function isUnpublished(image: NamedImage, { header, options }: LockedOperation): Promise<boolean> {
-  // The mark is removed one op before the ID is stored.
-  if (!isBeingCreated(header)) return isIdObjectReserved(image, options)
-  // A restore from the trash lets Ceph's clients use a marked image, so its snapshots may be the user's.
-  return (await findId(image.pool, image.name, options)) !== image.id
+  const { pool, id, name } = image
+  // A restore from the trash lets Ceph's clients use a marked image, so its snapshots may be the user's. And a killed creation can
+  // lack the mark, which is removed one op before the ID is stored.
+  const lacksId = isBeingCreated(header)
+    ? (await findId(pool, name, options)) !== id
+    : await isIdObjectReserved(image, options)
+  // The name may have passed to another image since the caller has looked it up.
+  return lacksId && (await listedId(pool, name, options)) === id
 }
 
 /** Removes the snapshots that an unfinished import or copy has made. `rbd snap purge` could not open that image by name. */

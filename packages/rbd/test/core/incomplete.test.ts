@@ -2,6 +2,7 @@ import { buffer } from 'node:stream/consumers'
 import { serveNbd } from '@cephwire/rbd/nbd'
 import { rejection } from '@cephwire/testing/async'
 import { expect } from 'chai'
+import { removeImageById } from '../../src/operations/remove-image.ts'
 import { KiB, useFixture } from '../support/fixture.ts'
 import { acceptIncomplete, collect, diffOf, fill, streamOf } from '../support/transfer.ts'
 import type { BulkOptions, Image } from '@cephwire/rbd'
@@ -141,5 +142,17 @@ describe('An image whose operation was interrupted', () => {
     expect(await rejection(f.rbd.open('rbd/new'))).to.match(/run rbd rm rbd\/new/)
     await f.rbd.remove('rbd/new')
     expect((await collect(f.rbd.list('rbd'))).map(({ name }) => name)).to.deep.equal(['disk'])
+  })
+
+  it('a removal spares the snapshots of an image that was renamed after its lookup, and whose old name an import has reserved', async () => {
+    const found = { rados: f.rados, pool: f.pool, id: image.id, name: 'disk' }
+    await f.rbd.rename('rbd/disk', 'backup')
+    async function* source(): AsyncGenerator<Buffer> {
+      yield Buffer.alloc(OBJECT, 1)
+      expect(await f.pool.stat('rbd_id.disk')).to.include({ size: 0 })
+      expect(await rejection(removeImageById(found, {}))).to.include({ code: 'ENOTEMPTY' })
+    }
+    await f.rbd.import('rbd/disk', source())
+    expect((await f.rbd.open('rbd/backup@old')).snapshot).to.include({ name: 'old' })
   })
 })
