@@ -6,7 +6,7 @@ import { connect, custom, MonCommandError } from '@cephwire/mon-client'
 import { rejection, until } from '@cephwire/testing/async'
 import { describeWithCeph, isAtLeast, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
-import { moduleCalls, modulesOf, prepareModules, SETTINGS } from './support/module-calls.ts'
+import { declareGateway, moduleCalls, modulesOf, prepareModules, SETTINGS } from './support/module-calls.ts'
 import type { CommandResults } from '@cephwire/commands'
 import type { MonClient } from '@cephwire/mon-client'
 import type { Cluster, Release } from '@cephwire/testing/ceph'
@@ -157,6 +157,7 @@ for (const release of releasesUnderTest()) {
       for (const [prefix, tries] of Object.entries(commands)) {
         if (!isAtLeast(release, SINCE[prefix] ?? 'pacific')) continue
         for (const { input = '', ...args } of tries as readonly { input?: string }[]) {
+          if (prefix.startsWith('nfs ')) await declareGateway(client)
           const reply = await client.command(custom({ prefix, ...args, format: 'json' }), { input })
           const type = `CommandResult<'${prefix}', ${JSON.stringify({ ...args, format: 'json' })}>`
           lines.push(`export const reply${lines.length}: ${type} = ${JSON.stringify(reply.json())}`)

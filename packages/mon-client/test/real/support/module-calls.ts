@@ -122,6 +122,10 @@ async function prepareExports(mon: MonClient): Promise<void> {
   // Since Quincy a name with a leading dot needs a confirmation, which Pacific ignores.
   await mon.command(custom({ prefix: 'osd pool create', pool: '.nfs', pg_num: 1, yes_i_really_mean_it: true }))
   await mon.command('orch set backend test_orchestrator')
+}
+
+/** Declares the NFS cluster `gateway`. The test orchestrator keeps it in memory, so a manager that has crashed forgets it. */
+export async function declareGateway(mon: MonClient): Promise<void> {
   const input = JSON.stringify({ services: [{ service_type: 'nfs', service_id: 'gateway' }] })
   await mon.command(custom({ prefix: 'test_orchestrator load_data' }), { input })
 }
