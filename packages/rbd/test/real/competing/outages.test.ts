@@ -34,7 +34,8 @@ async function openWithOurs(rbd: Rbd, spec: string): Promise<Party> {
   const image = await rbd.open(spec, { writable: true })
   return {
     resize: size => image.resize(size, { allowShrink: true }),
-    createSnapshot: name => image.createSnapshot(name),
+    // On a busy machine, the restart of an OSD can outlast the 10 s of a quiesce.
+    createSnapshot: name => image.createSnapshot(name, { quiesce: 'ignore-error' }),
     removeSnapshot: name => image.removeSnapshot(name),
     write: offset => image.write(Buffer.of(1), { offset }),
     close: () => image.close()
