@@ -30,12 +30,11 @@ interface Party {
   readonly close: () => Promise<unknown>
 }
 
-async function openWithOurs(rbd: Rbd, spec: string): Promise<Party> {
+async function openWithOurs(rbd: Rbd, spec: string, quiesce: 'required' | 'ignore-error'): Promise<Party> {
   const image = await rbd.open(spec, { writable: true })
   return {
     resize: size => image.resize(size, { allowShrink: true }),
-    // On a busy machine, the restart of an OSD can outlast the 10 s of a quiesce.
-    createSnapshot: name => image.createSnapshot(name, { quiesce: 'ignore-error' }),
+    createSnapshot: name => image.createSnapshot(name, { quiesce }),
     removeSnapshot: name => image.removeSnapshot(name),
     write: offset => image.write(Buffer.of(1), { offset }),
     close: () => image.close()
@@ -95,8 +94,10 @@ describeWithTestbed('An outage during a forwarded operation', testbed => {
       const features = ['layering', 'exclusive-lock'] as const
       const { spec, id } = await testbed.rbd.create(`rbd/outage${index}`, SIZE, { objectSize: OBJECT_BYTES, features })
       const oid = `rbd_header.${id}`
+      // On a busy machine, the restart of an OSD can outlast the 10 s of a quiesce.
+      const quiesce = each.outage === 'an OSD restart' ? 'ignore-error' : 'required'
       const open = async (kind: 'cephwire' | 'librbd', rbd: Rbd): Promise<Party> =>
-        kind === 'librbd' ? openWithLibrbd(testbed, spec) : openWithOurs(rbd, spec)
+        kind === 'librbd' ? openWithLibrbd(testbed, spec) : openWithOurs(rbd, spec, quiesce)
       const requesterClient = await connectAt(0)
       const owner = await open(each.owner, await connectAt(3 + random.below(3)))
       const requester = await open(each.requester, requesterClient)
