@@ -52,7 +52,7 @@ describe('A client in simulated time', () => {
   it('the client upholds its guarantees in the schedules that have once failed', async () => {
     for (const seed of [374_592, 378_571, 218_934, 673_441, 222, 708, 835_860, 843_248, 245_951, 572_394])
       expect((await simulate(seed)).violations, `${seed}`).to.deep.equal([])
-    for (const seed of [472, 684, 57_126])
+    for (const seed of [472, 684, 57_126, 102_215])
       expect((await simulate(seed, { slow: 'link' })).violations, `${seed}`).to.deep.equal([])
     for (const seed of [23, 779, 80_991])
       expect((await simulate(seed, { slow: 'monitor' })).violations, `${seed}`).to.deep.equal([])

@@ -395,13 +395,20 @@ export class World {
   async #checkConnections(): Promise<void> {
     // Let aborted attempts and separate connections finish closing. The wait is repeated if a watcher ends meanwhile: its
     // own connection has to close, or its last MMonSubscribe gets no reply, which on a slow link starts a hunt for another monitor.
+    const closingMs = 1000 + 10 * this.#init.schedule.setup.latency[1]
     let running: number
     do {
       running = this.#watchers.running
-      await this.clock.sleep(1000 + 10 * this.#init.schedule.setup.latency[1])
+      await this.clock.sleep(closingMs)
     } while (this.#watchers.running < running)
-    const { length } = this.#network.connections
     const max = 1 + this.#watchers.dedicated
+    let open = this.#network.connections
+    // The probe of an idle monitor starts such a hunt too, at any time. Its connection closes when the reply has arrived.
+    if (open.length > max) {
+      await this.clock.sleep(closingMs)
+      open = open.filter(connection => this.#network.connections.includes(connection))
+    }
+    const { length } = open
     if (length < 1 || length > max) this.#fail(`${length} connections of a client with a session, expected 1 to ${max}`)
   }
 
