@@ -19,6 +19,7 @@ import {
   section,
   sectionsOf
 } from '../../src/rados/dump.ts'
+import { readWhole } from '../../src/rados/export.ts'
 import { temporaryDirectory } from '../support/files.ts'
 import { fakeIo } from '../support/io.ts'
 import type { Pool } from '@cephwire/rados'
@@ -244,6 +245,23 @@ describe('cephwire rados export and import', () => {
     await rados('calm', 'import -', exported.out)
     const restored = new Map(await Array.fromAsync((await client.openPool('calm')).listOmap('index', 'utf8')))
     expect([[...restored.keys()], restored.get('0000')]).to.deep.equal([keys, restored.get('1999')])
+  })
+
+  it('the op that reads a changed object again takes a bounded part of a large omap, and leaves the rest for later ops', async () => {
+    cluster.state.osdmap.addPool('heavy', { pgNum: 1 })
+    await using client = await connect({ conf })
+    const pool = await client.openPool('heavy')
+    await pool.setOmap(
+      'index',
+      Array.from({ length: 3000 }, (_, i) => [String(i).padStart(4, '0'), 'v'.repeat(96)] as const)
+    )
+    const omapWithin = async (maxOmapBytes?: number) => {
+      const { values, more } = (await readWhole(pool, 'index', { signal: new AbortController().signal }, maxOmapBytes))
+        .results[3]
+      return { entries: values.size, more }
+    }
+    expect(await omapWithin(1000 * 100)).to.deep.equal({ entries: 768 + 1024, more: true })
+    expect(await omapWithin()).to.deep.equal({ entries: 3000, more: false })
   })
 
   it('`rados put` fails if another upload replaces its object, and leaves that upload intact', async () => {
