@@ -2,6 +2,7 @@
   Removal of an image that is in the directory, by way of the trash          src/librbd/api/Image.cc
 */
 import { shell } from '@cephwire/internal'
+import { ignoreErrno } from '@cephwire/rados/internal'
 import { TrashSource, TrashState } from '../cls/lifecycle.ts'
 import * as cls from '../cls/rbd.ts'
 import { findId, isIdObjectReserved, listedId, lookUp, notFoundError, removeIdObject } from '../core/directory.ts'
@@ -87,16 +88,16 @@ interface RemovalSettings {
   readonly isIncomplete?: boolean
 }
 
-/** Returns whether an image has never been published under its name. */
+/** Returns whether an image is known never to have been published under its name. A key may lack access to the ID object. */
 async function isUnpublished(image: NamedImage, { header, options }: LockedOperation): Promise<boolean> {
   const { pool, id, name } = image
   // A restore from the trash lets Ceph's clients use a marked image, so its snapshots may be the user's. And a killed creation can
   // lack the mark, which is removed one op before the ID is stored.
   const lacksId = isBeingCreated(header)
     ? (await findId(pool, name, options)) !== id
-    : await isIdObjectReserved(image, options)
+    : await ignoreErrno('EPERM', isIdObjectReserved(image, options))
   // The name may have passed to another image since the caller has looked it up.
-  return lacksId && (await listedId(pool, name, options)) === id
+  return lacksId === true && (await listedId(pool, name, options)) === id
 }
 
 /** Removes the snapshots that an unfinished import or copy has made. `rbd snap purge` could not open that image by name. */

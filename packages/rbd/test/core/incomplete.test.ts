@@ -144,6 +144,16 @@ describe('An image whose operation was interrupted', () => {
     expect((await collect(f.rbd.list('rbd'))).map(({ name }) => name)).to.deep.equal(['disk'])
   })
 
+  it('remove() with a key that may not read ID objects refuses an image for its snapshots', async () => {
+    const prefixes = ['rbd_directory', 'rbd_info', 'rbd_header.', 'rbd_object_map.', 'rbd_mirroring', 'rbd_trash']
+    const osd = prefixes.map(prefix => `allow rwx object_prefix ${prefix}`).join(', ')
+    const { keyText: key } = f.cluster.addEntity('client.narrow', { caps: { mon: 'profile rbd', osd } })
+    const { rbd, pool } = await f.connect({ name: 'client.narrow', key })
+    await image.close()
+    expect(await rejection(pool.stat('rbd_id.disk'))).to.include({ code: 'EPERM' })
+    expect(await rejection(rbd.remove('rbd/disk'))).to.include({ code: 'ENOTEMPTY' })
+  })
+
   it('a removal spares the snapshots of an image that was renamed after its lookup, and whose old name an import has reserved', async () => {
     const found = { rados: f.rados, pool: f.pool, id: image.id, name: 'disk' }
     await f.rbd.rename('rbd/disk', 'backup')
