@@ -23,7 +23,7 @@ function fieldsOf(sig: readonly ArgDesc[], all: boolean, pick: (n: number) => nu
   const args = sig
     .filter(({ typeName, required }) => typeName !== 'CephPrefix' && (all || required))
     .map(desc => {
-      const { value } = desc.name === 'access_level' ? { value: 'r' } : validValue(desc, pick)
+      const { value } = validValue(desc, pick)
       return [desc.name, desc.repeats ? [value] : value] as const
     })
   return { prefix, ...Object.fromEntries(args) }

@@ -29,7 +29,9 @@ interface Value {
 const text = (word: string): Value => ({ word, value: word })
 
 /** Generates a valid word for an argument, with its parsed value. */
-export function validValue({ typeName, type }: ArgDesc, pick: Pick): Value {
+export function validValue({ name, typeName, type }: ArgDesc, pick: Pick): Value {
+  // Its description allows any text, but this package refuses all others.
+  if (name === 'access_level') return text(['r', 'rw'][pick(2)]!)
   switch (typeName) {
     case 'CephInt': {
       const [min = '0', max = ''] = bounds(type.text)
