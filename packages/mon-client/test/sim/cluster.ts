@@ -102,17 +102,20 @@ export class SimCluster {
   /**
    * Returns whether the faults since a request was issued could make librados, too, leave a session whose bytes arrive later.
    * Packet loss alone cannot, because a reset discards the bytes, and neither can a stall within the keepalive timeout, a hang
-   * or an overload.
+   * or an overload. An overload together with an outage can: the request waits in the monitor's backlog, and the reset is lost.
    */
   excusesLateBytes(issuedAt: number): boolean {
     const { keepalive, latency } = this.#init.setup
-    const recent = this.#history.filter(
-      ({ fault, until }) => fault.kind !== 'hang' && fault.kind !== 'overload' && until >= issuedAt - keepalive.timeout
-    )
+    const all = this.#history.filter(({ until }) => until >= issuedAt - keepalive.timeout)
+    const isOutage = (faults: typeof all): boolean =>
+      faults.reduce((sum, { since, until }) => sum + until - since + 2 * latency[1], 0) >=
+      keepalive.timeout - keepalive.interval
+    const hasBacklog = all.some(({ fault }) => fault.kind === 'overload')
+    if (hasBacklog && isOutage(all.filter(({ fault }) => fault.kind === 'network'))) return true
+    const recent = all.filter(({ fault }) => fault.kind !== 'hang' && fault.kind !== 'overload')
     const faults = recent.map(({ fault }) => (fault.kind === 'network' ? fault.fault : fault.kind))
     if (!faults.some(fault => HOLDING.includes(fault))) return false
-    const silence = recent.reduce((sum, { since, until }) => sum + until - since + 2 * latency[1], 0)
-    return recent.some(({ fault }) => fault.kind !== 'network') || silence >= keepalive.timeout - keepalive.interval
+    return recent.some(({ fault }) => fault.kind !== 'network') || isOutage(recent)
   }
 
   inject(fault: Fault): void {
