@@ -162,9 +162,13 @@ async function leavesRoot(root: string, call: Call): Promise<boolean> {
   return false
 }
 
-/** Returns whether the call is copyFile() of a directory. Node truncates and removes the destination before it fails. */
-async function copiesDirectory([method, source]: Call): Promise<boolean> {
-  return method === 'copyFile' && (await local.stat(source as string).catch(() => undefined))?.isDirectory() === true
+/**
+ * Returns whether the call is a copyFile() in which Node has an undocumented side effect. For a directory, it truncates and removes
+ * the destination before it fails. It also gives the copy the source's mtime, which stays only if there is no data to write.
+ */
+async function isOddCopy([method, source]: Call): Promise<boolean> {
+  const stats = method === 'copyFile' ? await local.stat(source as string).catch(() => undefined) : undefined
+  return stats !== undefined && (stats.isDirectory() || (stats.size === 0 && stats.mtimeMs < SET_TIMES_END_MS))
 }
 
 /** Returns whether the call renames a path onto one of its ancestors, with a trailing slash on either. */
@@ -201,7 +205,7 @@ async function compare(ceph: Fs, root: string, seed: number, codes: Set<unknown>
   await reset()
   for (let i = 1; i <= CALLS / TREES; i++) {
     const call = generator.next()
-    if ((await leavesRoot(root, call)) || (await copiesDirectory(call))) continue
+    if ((await leavesRoot(root, call)) || (await isOddCopy(call))) continue
     const before = await treeOf(local, root)
     let results = await Promise.all(both.map(fs => perform(fs, call)))
     if (await movesOntoAncestor(call)) results[0] = withCurrentOrder(results[0])
