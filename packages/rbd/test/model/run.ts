@@ -118,12 +118,20 @@ export async function runModel(world: World, { seed, steps, killRate }: RunOptio
 
 const actionsOf = ({ ours, peer }: Step): readonly Action[] => [...(ours?.actions ?? []), ...(peer?.actions ?? [])]
 
+function shrinksClone(model: Model, action: Action): boolean {
+  if (action.type !== 'resize') return false
+  const { origin, head } = imageOf(model, action.image)
+  return origin !== undefined && action.size < head.length
+}
+
 class Run {
   model: Model = []
   readonly #world: World
   readonly #rbd: Rbd
   /** Data objects of all images that have had snapshots, by object prefix. */
   readonly #snapshotted = new Map<string, { readonly pool: Pool; readonly count: number }>()
+  /** Whether the peer has shrunk a clone. If it has snapshots, librbd leaves whiteouts without clones, which no OSD ever trims. */
+  #mayHaveWhiteouts = false
   #ours: Victim
 
   constructor(world: World, ours: Victim) {
@@ -136,7 +144,10 @@ class Run {
     const { peer, peerFlags } = this.#world
     const actions = actionsOf(step)
     const before = this.model
-    this.model = actions.reduce(apply, before)
+    for (const action of actions) {
+      this.#mayHaveWhiteouts ||= step.peer?.actions.includes(action) === true && shrinksClone(this.model, action)
+      this.model = apply(this.model, action)
+    }
     for (const { type, image } of actions) {
       if (NEEDS_CLOSED.has(type)) await (step.ours ? peer : this.#ours).run(once({ type: 'close', image }))
     }
@@ -170,6 +181,7 @@ class Run {
     const isEmpty = async (): Promise<boolean> => {
       left = []
       for await (const { pool, oid } of this.#objects()) {
+        if (this.#mayHaveWhiteouts && (await ignoreErrno('ENOENT', pool.stat(oid))) === undefined) continue
         if (!POOL_OBJECTS.test(oid)) left.push(`${pool.name}/${oid}`)
         if (!/^rbd_(directory|trash|children)$/.test(oid)) continue
         for await (const key of pool.listOmapKeys(oid)) if (key !== 'state') left.push(`${pool.name}/${oid}: ${key}`)
