@@ -110,8 +110,9 @@ export class SimCluster {
     const isOutage = (faults: typeof all): boolean =>
       faults.reduce((sum, { since, until }) => sum + until - since + 2 * latency[1], 0) >=
       keepalive.timeout - keepalive.interval
-    const hasBacklog = all.some(({ fault }) => fault.kind === 'overload')
-    if (hasBacklog && isOutage(all.filter(({ fault }) => fault.kind === 'network'))) return true
+    const outages = all.filter(({ fault }) => fault.kind === 'network' && fault.fault !== 'refuse')
+    const losesReset = outages.some(({ fault }) => fault.kind === 'network' && fault.fault !== 'to-client')
+    if (all.some(({ fault }) => fault.kind === 'overload') && losesReset && isOutage(outages)) return true
     const recent = all.filter(({ fault }) => fault.kind !== 'hang' && fault.kind !== 'overload')
     const faults = recent.map(({ fault }) => (fault.kind === 'network' ? fault.fault : fault.kind))
     if (!faults.some(fault => HOLDING.includes(fault))) return false
