@@ -21,6 +21,8 @@ export interface World {
   readonly peer: Peer
   /** Actions after which the peer's own object maps may fail the check. They are then rebuilt, unless we took part in the step. */
   readonly peerFlags: (action: Action) => boolean
+  /** Whether the peer's shrink of a clone with a snapshot, even one in the trash, leaves whiteouts that no OSD ever trims. */
+  readonly peerLeavesWhiteouts?: boolean
   /** Changes a step so that it avoids the peer's own faults. It must leave the same bytes. */
   readonly adapt?: (step: Step, model: Model) => Step
   /** Starts our process. */
@@ -130,7 +132,7 @@ class Run {
   readonly #rbd: Rbd
   /** Data objects of all images that have had snapshots, by object prefix. */
   readonly #snapshotted = new Map<string, { readonly pool: Pool; readonly count: number }>()
-  /** Whether the peer has shrunk a clone. If it has snapshots, librbd leaves whiteouts without clones, which no OSD ever trims. */
+  /** Whether a peer that leaves whiteouts has shrunk a clone. */
   #mayHaveWhiteouts = false
   #ours: Victim
 
@@ -141,11 +143,12 @@ class Run {
   }
 
   async take(step: Step): Promise<void> {
-    const { peer, peerFlags } = this.#world
+    const { peer, peerFlags, peerLeavesWhiteouts = false } = this.#world
     const actions = actionsOf(step)
     const before = this.model
     for (const action of actions) {
-      this.#mayHaveWhiteouts ||= step.peer?.actions.includes(action) === true && shrinksClone(this.model, action)
+      const isPeers = step.peer?.actions.includes(action) === true
+      this.#mayHaveWhiteouts ||= peerLeavesWhiteouts && isPeers && shrinksClone(this.model, action)
       this.model = apply(this.model, action)
     }
     for (const { type, image } of actions) {

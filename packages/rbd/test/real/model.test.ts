@@ -122,6 +122,7 @@ for (const release of releasesUnderTest()) {
             rados: rados!,
             peer: librbd!,
             peerFlags: librbdFlags,
+            peerLeavesWhiteouts: true,
             adapt: adaptToLibrbd,
             spawn,
             trimTimeout: 60_000
