@@ -18,6 +18,8 @@ export interface Clients {
   readonly mayBeEvicted: boolean
   /** Whether `touchAttributes()` runs beside the steps. Most steps then make the MDS revoke our Fw for a truncation. */
   readonly touchesAttributes: boolean
+  /** Whether the MDS can be replaced during a step. */
+  readonly failsOver: boolean
 }
 
 /** A file in a snapshot. */
@@ -226,7 +228,8 @@ export class ModelFile {
     await this.close('cephwire')
     await this.close('libcephfs')
     this.#inFlight = { versions: [this.content], mayVanish: true }
-    await this.#call(side, 'unlink', this.path)
+    // If a failover follows its unlink, libcephfs 16 keeps the name cached as missing, whichever other client creates it.
+    await this.#call(this.#clients.failsOver && writer === 'cephwire' ? writer : side, 'unlink', this.path)
     const data = this.#data(MAX_FILE_BYTES / 2)
     this.#inFlight = { versions: [EMPTY, data], mayVanish: true }
     await this.#call(writer, 'writeFile', this.path, data)

@@ -30,6 +30,8 @@ export interface Scenario<Ours extends Client = Client> {
   readonly hasTwoRanks?: boolean
   /** Whether libcephfs changes the modes of the files, and our client reads their xattrs, while the steps run. */
   readonly touchesAttributes?: boolean
+  /** Whether the fault replaces the MDS. */
+  readonly failsOver?: boolean
 }
 
 export interface RunOptions {
@@ -83,6 +85,10 @@ export class Run<Ours extends Client> implements Clients {
       throw new Error(`${method} of ${side} hangs`)
     })
     return Promise.race([call, hang]).finally(() => settled.abort())
+  }
+
+  get failsOver(): boolean {
+    return this.#scenario.failsOver === true
   }
 
   get touchesAttributes(): boolean {

@@ -84,6 +84,7 @@ describeWithTestbed(testbed => {
         connect,
         period: 3,
         recoversSizes: true,
+        failsOver: true,
         async fault(ours) {
           const gid = await gidOf(testbed.first)
           await testbed.first.failOver()
