@@ -23,11 +23,17 @@ const settings = {
   osd_min_pg_log_entries: '1',
   osd_max_pg_log_entries: '2',
   osd_pg_log_trim_min: '1',
+  osd_delete_sleep_hdd: '0',
+  osd_delete_sleep_hybrid: '0',
+  osd_delete_sleep_ssd: '0',
   mon_debug_no_require_bluestore_for_ec_overwrites: 'true'
 }
 
 /** Commands whose replies follow the manager's statistics, which lag. */
 const LAGGING = /^(pg ls|osd ok-to-stop|osd safe-to-destroy|health)/
+
+/** Commands after which a PG can lack a replica. Ceph then uses a stray copy that an OSD has not deleted yet. */
+const REMOVING = /^osd (out|down)$/
 
 const withoutTimes = (text: string): string => text.replace(/\d{4}-\d\d-\d\dT[\d:.]+\+0000/g, 'TIME')
 
@@ -55,6 +61,11 @@ for (const release of releasesUnderTest()) {
       return pgs.length === 8 && pgs.every(({ state, acting }) => state === 'active+clean' && acting.length === 3)
     }
 
+    async function hasNoStrays(): Promise<boolean> {
+      const states = await Promise.all([0, 1, 2, 3].map(id => cluster.admin(`osd.${id}`, 'status')))
+      return (states as { num_pgs: number }[]).reduce((copies, osd) => copies + osd.num_pgs, 0) === 8 * 3
+    }
+
     before(async () => {
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 4, settings })
       real = await connect({ monHost: cluster.monHost, key: cluster.adminKey })
@@ -76,6 +87,7 @@ for (const release of releasesUnderTest()) {
       it(`the test monitor replies like Ceph to the commands for ${subject}`, async () => {
         const differing: Record<'real' | 'mock', object[]> = { real: [], mock: [] }
         for (const step of steps) {
+          if (REMOVING.test(step.prefix)) await until('the OSDs have deleted their stray copies of PGs', hasNoStrays)
           const differs = step.differsSince !== undefined && isAtLeast(release, step.differsSince)
           const ask = async (mon: MonClient): Promise<object> => {
             const reply = await replyOf(mon, step)
