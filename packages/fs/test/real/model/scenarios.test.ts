@@ -80,6 +80,10 @@ describeWithTestbed(testbed => {
     })
 
     it('files and snapshots equal the model while the MDS is killed and a standby takes over', async () => {
+      // libcephfs 16 does not renew its session at a reconnect, so its caps expire if three renewals in a row meet a failover.
+      // It then never completes a revoke of its buffers, and the calls of all other clients on that file hang.
+      await testbed.cluster.ask('fs set first session_timeout 3600')
+      testbed.defer(() => testbed.cluster.ask('fs set first session_timeout 60'))
       await run({
         connect,
         period: 3,
