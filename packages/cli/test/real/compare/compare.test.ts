@@ -22,11 +22,13 @@ for (const release of releasesUnderTest()) {
     let sideBySide: SideBySide
 
     before(async () => {
-      // Short paxos intervals make writes fast. The manager gives the pgmap a new version and timestamp on every tick,
-      // so the tick period must be long enough for both programs to query between two ticks.
-      const settings = { paxos_propose_interval: '0.01', paxos_min_wait: '0.01', mgr_tick_period: '5' }
+      // Short paxos intervals make writes fast. The manager sends a beacon on every tick.
+      const settings = { paxos_propose_interval: '0.01', paxos_min_wait: '0.01', mon_mgr_beacon_grace: '300' }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
       await prepare(cluster)
+      // Every tick also gives the pgmap a new version and timestamp. Both programs must query between two ticks, and on a
+      // busy machine their queries are up to 7 s apart. The start of the cluster waits for ticks, so it has a short period.
+      await cluster.admin('mgr.x', 'config set', { var: 'mgr_tick_period', val: ['30'] })
       sideBySide = new SideBySide(cluster)
     })
     after(() => cluster.stop())
