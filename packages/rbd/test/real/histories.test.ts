@@ -18,10 +18,13 @@ const IMAGES = sized(3, 8)
  * HEAD.
  */
 const generator = `
-import hashlib, json, random, rados, rbd, sys
+import atexit, hashlib, json, random, rados, rbd, sys
 cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_default_clone_format': '2'})
 cluster.connect()
 io, api, made = cluster.open_ioctx('rbd'), rbd.RBD(), []
+# If the threads of librados outlive the program, they can crash it during its exit.
+atexit.register(cluster.shutdown)
+atexit.register(io.close)
 OBJECT = 1 << 16
 
 def live(name, steps):

@@ -25,11 +25,14 @@ const IMAGES = sized(3, 8)
  * clones.
  */
 const generator = `
-import json, random, rados, rbd, sys
+import atexit, json, random, rados, rbd, sys
 random.seed(${SEED})
 cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_default_clone_format': '2', 'err_to_stderr': 'true'})
 cluster.connect()
 pools = [cluster.open_ioctx(name) for name in ['rbd', 'other']]
+# If the threads of librados outlive the program, they can crash it during its exit.
+atexit.register(cluster.shutdown)
+for pool in pools: atexit.register(pool.close)
 api, made = rbd.RBD(), []
 api.namespace_create(pools[0], 'space')
 

@@ -15,10 +15,13 @@ const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
 const OBJECT = 2 ** 16
 
 const prelude = `
-import hashlib, json, rados, rbd, sys
+import atexit, hashlib, json, rados, rbd, sys
 cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_default_clone_format': '2'})
 cluster.connect()
 io, api, OBJECT = cluster.open_ioctx('rbd'), rbd.RBD(), ${OBJECT}
+# If the threads of librados outlive the program, they can crash it during its exit.
+atexit.register(cluster.shutdown)
+atexit.register(io.close)
 `
 
 /** Creates a clone with a history, an image that was rolled back, and a sparse image with 2^18 objects. */

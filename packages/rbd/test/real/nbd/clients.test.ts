@@ -26,11 +26,14 @@ const MiB = 2 ** 20
 
 /** Python program that creates a parent and its striped clones through librbd. */
 const generator = `
-import os, rados, rbd, sys
+import atexit, os, rados, rbd, sys
 MiB = 1 << 20
 cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_default_clone_format': '2'})
 cluster.connect()
 io, api = cluster.open_ioctx('rbd'), rbd.RBD()
+# If the threads of librados outlive the program, they can crash it during its exit.
+atexit.register(cluster.shutdown)
+atexit.register(io.close)
 api.create(io, 'base', 8 * MiB, 20)
 with rbd.Image(io, 'base') as image:
     image.write(os.urandom(2 * MiB + 700), 0)

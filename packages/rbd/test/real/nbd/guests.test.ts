@@ -31,11 +31,13 @@ interface Guest {
 }
 
 const librbdProgram = (name: string): string => `
-import os, random, rados, rbd, select, sys, time
+import atexit, os, random, rados, rbd, select, sys, time
 cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_cache': 'false'})
 cluster.connect()
+# If the threads of librados outlive the program, they can crash it during its exit.
+atexit.register(cluster.shutdown)
 random.seed(${SEED})
-with rbd.Image(cluster.open_ioctx('rbd'), '${name}') as image:
+with cluster.open_ioctx('rbd') as io, rbd.Image(io, '${name}') as image:
     disk, slowest, started = bytearray(image.read(0, ${SIZE})), 0, False
     while not select.select([sys.stdin], [], [], 0.005)[0]:
         at, other = (random.randrange(0, ${SIZE}, ${BLOCK_BYTES}) for _ in range(2))
