@@ -42,20 +42,27 @@ async function startManager(owner: Owner, home: Home, shell: Shell, modules: rea
 export async function spawnManager(owner: Owner, home: Home, shell: Pick<Shell, 'ask'>, id: string): Promise<void> {
   const keyring = await makeKey(home, shell, `mgr.${id}`, "mon 'allow profile mgr' osd 'allow *' mds 'allow *'")
   start(owner, home, `mgr.${id}`, home.manager('-i', id, '--keyring', keyring))
-  restartAfterPythonRace(owner, home, `mgr.${id}`)
+  restartAfterKnownCrash(owner, home, `mgr.${id}`)
 }
 
-/**
- * Restarts a manager that crashes while it releases Python's GIL, as systemd would. Debian's Reef, on Python 3.13, sometimes does after
- * a module's command to the monitors. Any other crash fails the test.
- */
-function restartAfterPythonRace(owner: Owner, home: Home, name: string): void {
+/** Crashes of a manager that no test causes, as patterns of its log. */
+const KNOWN_CRASHES = {
+  // Debian's Reef, on Python 3.13, after a module's command to the monitors.
+  "Python's GIL": /Gil::~Gil\(\)/,
+  // Pacific, while it starts. It reads the tickets of its own modules as empty, and then decrypts without a key.
+  'an empty ticket': /global_id mismatch: declared id=\d+ ticket_id=0\n.*FAILED ceph_assert\(ckh\)/s
+}
+
+/** Restarts a manager after a known crash, as systemd would. Any other crash fails the test. */
+function restartAfterKnownCrash(owner: Owner, home: Home, name: string): void {
   const daemon = owner.daemons.get(name)!
-  daemon.onSegfault(() => {
-    if (!home.logTail(name, Infinity).includes('Gil::~Gil()')) return
-    console.warn(`${name} has crashed in Python's GIL, and is restarted`)
+  daemon.onCrash(() => {
+    const log = home.logTail(name, Infinity)
+    const [place] = Object.entries(KNOWN_CRASHES).find(([, pattern]) => pattern.test(log)) ?? []
+    if (place === undefined) return
+    console.warn(`${name} has crashed on ${place}, and is restarted`)
     owner.daemons.set(name, daemon.again())
-    restartAfterPythonRace(owner, home, name)
+    restartAfterKnownCrash(owner, home, name)
   })
 }
 

@@ -123,10 +123,10 @@ export class Daemon {
     return living.has(this.#child)
   }
 
-  /** Calls a function if the daemon dies of SIGSEGV before `end()`. */
-  onSegfault(listener: () => void): void {
+  /** Calls a function if the daemon dies of SIGSEGV or SIGABRT before `end()`. */
+  onCrash(listener: () => void): void {
     this.#child.once('exit', (_code, signal) => {
-      if (signal === 'SIGSEGV' && !this.#isEnding) listener()
+      if ((signal === 'SIGSEGV' || signal === 'SIGABRT') && !this.#isEnding) listener()
     })
   }
 
