@@ -54,15 +54,17 @@ const KNOWN_CRASHES = {
 }
 
 /** Restarts a manager after a known crash, as systemd would. Any other crash fails the test. */
-function restartAfterKnownCrash(owner: Owner, home: Home, name: string): void {
+function restartAfterKnownCrash(owner: Owner, home: Home, name: string, earlierLogs: readonly string[] = []): void {
   const daemon = owner.daemons.get(name)!
   daemon.onCrash(() => {
-    const log = home.logTail(name, Infinity)
+    // A restarted daemon appends to its logs, which still describe the previous crash.
+    const logs = home.logs(name).map(({ text }) => text)
+    const log = logs.map((text, index) => text.slice(earlierLogs[index]?.length)).join('\n')
     const [place] = Object.entries(KNOWN_CRASHES).find(([, pattern]) => pattern.test(log)) ?? []
     if (place === undefined) return
     console.warn(`${name} has crashed on ${place}, and is restarted`)
     owner.daemons.set(name, daemon.again())
-    restartAfterKnownCrash(owner, home, name)
+    restartAfterKnownCrash(owner, home, name, logs)
   })
 }
 

@@ -75,13 +75,19 @@ export class Home {
     return output.trim() === '' ? undefined : JSON.parse(output)
   }
 
-  /** Returns the last lines of a daemon's log, for error messages. */
-  logTail(name: string, lines = 15): string {
-    const tails = [`${name}.out`, `${name}.log`].map(file => {
+  /** Returns a daemon's output and its log. The text of a missing file is empty. */
+  logs(name: string): { file: string; text: string }[] {
+    return [`${name}.out`, `${name}.log`].map(file => {
       const path = join(this.host, 'log', file)
-      const text = existsSync(path) ? readFileSync(path, 'utf8').trimEnd() : ''
-      return text === '' ? '' : `--- ${file}\n${text.split('\n').slice(-lines).join('\n')}`
+      return { file, text: existsSync(path) ? readFileSync(path, 'utf8').trimEnd() : '' }
     })
-    return tails.filter(tail => tail !== '').join('\n')
+  }
+
+  /** Returns the last lines of a daemon's logs, for error messages. */
+  logTail(name: string): string {
+    return this.logs(name)
+      .filter(({ text }) => text !== '')
+      .map(({ file, text }) => `--- ${file}\n${text.split('\n').slice(-15).join('\n')}`)
+      .join('\n')
   }
 }
