@@ -23,11 +23,13 @@ for (const release of releasesUnderTest()) {
 
     before(async () => {
       // Short paxos intervals make writes fast. The manager sends a beacon on every tick.
-      const settings = { paxos_propose_interval: '0.01', paxos_min_wait: '0.01', mon_mgr_beacon_grace: '300' }
+      const paxos = { paxos_propose_interval: '0.01', paxos_min_wait: '0.01' }
+      const settings = { ...paxos, mgr_tick_period: '5', mon_mgr_beacon_grace: '300' }
       cluster = await startCluster({ release, monitors: 1, mgr: true, osds: 3, settings })
       await prepare(cluster)
       // Every tick also gives the pgmap a new version and timestamp. Both programs must query between two ticks, and on a
-      // busy machine their queries are up to 7 s apart. The start of the cluster waits for ticks, so it has a short period.
+      // busy machine their queries are up to 7 s apart. The start of the cluster waits for ticks, so the configured period
+      // is shorter. A manager that is restarted after a crash returns to it.
       await cluster.admin('mgr.x', 'config set', { var: 'mgr_tick_period', val: ['30'] })
       sideBySide = new SideBySide(cluster)
     })
@@ -61,7 +63,7 @@ for (const release of releasesUnderTest()) {
             // The second program sees the effects of the first, so alternate which one goes first.
             pair ??= await sideBySide.inTurn(command, index % 2 === 0 ? 'ceph' : 'cephwire')
             for (let tries = 1; group.repeatable && tries < MAX_ATTEMPTS && !asExpected(pair, expected); tries++) {
-              // On a busy machine `ceph` takes longer than a tick to start, but it ends soon after its query.
+              // `ceph` is slow to start but ends soon after its query, so the two queries are closest if it goes first.
               pair = await sideBySide.inTurn(command, 'ceph')
             }
             const parts = differing(pair)
