@@ -164,7 +164,7 @@ for (const release of releasesUnderTest()) {
 
         it(`in ${STEPS} random changes, Linux ${version} and the client see what the other has made (seed ${SEED})`, async () => {
           const [random, root] = [createRandom(SEED), '/tree']
-          await fs.mkdir(root)
+          await ours.mkdir(root, 0o755)
           const tree = new Tree(root, random)
           try {
             for (let step = 1; step <= STEPS; step++) {

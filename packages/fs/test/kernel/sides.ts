@@ -155,7 +155,9 @@ export function ourSide(fs: CephFs): Side {
       await file.write(Buffer.from(data, 'hex'), { position }).finally(() => file.close())
     },
     truncate: (path, size) => fs.truncate(path, size),
-    mkdir: (path, mode) => fs.mkdir(path, mode),
+    // The guest's clock lags, so to Linux the mtime of a new directory is in the future. If Linux then adds an entry, the MDS
+    // moves the mtime back. With the cap Fx, Linux keeps the later one, and differs from every other client.
+    mkdir: (path, mode) => fs.mkdir(path, mode).then(() => fs.utimes(path, 1, 1)),
     symlink: (path, target) => fs.symlink(target, path),
     mknod(path, type, major, minor) {
       const member = { name: 'node', type: TAR_TYPES[type]!, device: [major, minor] as const }
