@@ -6,6 +6,7 @@ import { Rbd } from '@cephwire/rbd'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
+import { pythonPrelude } from '../support/python.ts'
 import type { Rados } from '@cephwire/rados'
 import type { DiffOptions, Image } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/testing/ceph'
@@ -18,13 +19,9 @@ const IMAGES = sized(3, 8)
  * HEAD.
  */
 const generator = `
-import atexit, hashlib, json, random, rados, rbd, sys
-cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_default_clone_format': '2'})
-cluster.connect()
-io, api, made = cluster.open_ioctx('rbd'), rbd.RBD(), []
-# If the threads of librados outlive the program, they can crash it during its exit.
-atexit.register(cluster.shutdown)
-atexit.register(io.close)
+${pythonPrelude({ rbd_default_clone_format: '2' })}
+import hashlib, json, random
+made = []
 OBJECT = 1 << 16
 
 def live(name, steps):

@@ -11,6 +11,7 @@ import { runProgram } from '@cephwire/testing/examples'
 import { SEED, sampled, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { clip, union, without } from '../../src/core/extents.ts'
+import { pythonPrelude } from '../support/python.ts'
 import type { Extent, Rados } from '@cephwire/rados'
 import type { Image } from '@cephwire/rbd'
 import type { Cluster } from '@cephwire/testing/ceph'
@@ -25,15 +26,10 @@ const IMAGES = sized(3, 8)
  * clones.
  */
 const generator = `
-import atexit, json, random, rados, rbd, sys
+${pythonPrelude({ rbd_default_clone_format: '2', err_to_stderr: 'true' })}
+import json, random
 random.seed(${SEED})
-cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_default_clone_format': '2', 'err_to_stderr': 'true'})
-cluster.connect()
-pools = [cluster.open_ioctx(name) for name in ['rbd', 'other']]
-# If the threads of librados outlive the program, they can crash it during its exit.
-atexit.register(cluster.shutdown)
-for pool in pools: atexit.register(pool.close)
-api, made = rbd.RBD(), []
+pools, made = [io, open_pool('other')], []
 api.namespace_create(pools[0], 'space')
 
 def change(image):
@@ -81,7 +77,7 @@ for i in range(${IMAGES}):
     made.append({'pool': pools.index(io), 'namespace': io.get_namespace(), 'name': name, 'snapshots': snapshots, 'stripe_unit': unit})
 
 # Larger than one read batch: an extent that starts with zeros, an all-zero extent, and many small stripes.
-io = cluster.open_ioctx('rbd')
+io = open_pool('rbd')
 for name, layout in [('large', {'order': 24}), ('fine', {'order': 22, 'stripe_unit': 4096, 'stripe_count': 2})]:
     api.create(io, name, 34 << 20, old_format=False, **layout)
     with rbd.Image(io, name) as image:

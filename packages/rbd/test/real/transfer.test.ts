@@ -7,6 +7,7 @@ import { mergeDiff, Rbd } from '@cephwire/rbd'
 import { rejection } from '@cephwire/testing/async'
 import { describeWithCeph, releasesUnderTest, startCluster } from '@cephwire/testing/ceph'
 import { expect } from 'chai'
+import { pythonPrelude } from '../support/python.ts'
 import { collect } from '../support/transfer.ts'
 import type { Rados } from '@cephwire/rados'
 import type { Cluster } from '@cephwire/testing/ceph'
@@ -15,13 +16,9 @@ const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
 const OBJECT = 2 ** 16
 
 const prelude = `
-import atexit, hashlib, json, rados, rbd, sys
-cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_default_clone_format': '2'})
-cluster.connect()
-io, api, OBJECT = cluster.open_ioctx('rbd'), rbd.RBD(), ${OBJECT}
-# If the threads of librados outlive the program, they can crash it during its exit.
-atexit.register(cluster.shutdown)
-atexit.register(io.close)
+${pythonPrelude({ rbd_default_clone_format: '2' })}
+import hashlib, json
+OBJECT = ${OBJECT}
 `
 
 /** Creates a clone with a history, an image that was rolled back, and a sparse image with 2^18 objects. */

@@ -17,6 +17,7 @@ import { runProgram } from '@cephwire/testing/examples'
 import { itWith } from '@cephwire/testing/needs'
 import { expect } from 'chai'
 import { CMD, ERR, NbdClient } from '../../support/nbd-client.ts'
+import { pythonPrelude } from '../../support/python.ts'
 import { programs, sharedCluster } from './fixture.ts'
 import type { Rados } from '@cephwire/rados'
 import type { NbdServer } from '@cephwire/rbd/nbd'
@@ -26,14 +27,9 @@ const MiB = 2 ** 20
 
 /** Python program that creates a parent and its striped clones through librbd. */
 const generator = `
-import atexit, os, rados, rbd, sys
+${pythonPrelude({ rbd_default_clone_format: '2' })}
+import os
 MiB = 1 << 20
-cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_default_clone_format': '2'})
-cluster.connect()
-io, api = cluster.open_ioctx('rbd'), rbd.RBD()
-# If the threads of librados outlive the program, they can crash it during its exit.
-atexit.register(cluster.shutdown)
-atexit.register(io.close)
 api.create(io, 'base', 8 * MiB, 20)
 with rbd.Image(io, 'base') as image:
     image.write(os.urandom(2 * MiB + 700), 0)

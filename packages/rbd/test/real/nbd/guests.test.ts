@@ -15,6 +15,7 @@ import { scaleTimeout } from '@cephwire/testing/time'
 import { IS_FULL_SIZE, SEED, sized } from '@cephwire/testing/sweep'
 import { expect } from 'chai'
 import { CMD, NbdClient } from '../../support/nbd-client.ts'
+import { pythonPrelude } from '../../support/python.ts'
 import { programs, sharedCluster } from './fixture.ts'
 import type { Rados } from '@cephwire/rados'
 import type { Image } from '@cephwire/rbd'
@@ -31,13 +32,10 @@ interface Guest {
 }
 
 const librbdProgram = (name: string): string => `
-import atexit, os, random, rados, rbd, select, sys, time
-cluster = rados.Rados(conffile=sys.argv[1], name='client.admin', conf={'rbd_cache': 'false'})
-cluster.connect()
-# If the threads of librados outlive the program, they can crash it during its exit.
-atexit.register(cluster.shutdown)
+${pythonPrelude({ rbd_cache: 'false' })}
+import os, random, select, time
 random.seed(${SEED})
-with cluster.open_ioctx('rbd') as io, rbd.Image(io, '${name}') as image:
+with rbd.Image(io, '${name}') as image:
     disk, slowest, started = bytearray(image.read(0, ${SIZE})), 0, False
     while not select.select([sys.stdin], [], [], 0.005)[0]:
         at, other = (random.randrange(0, ${SIZE}, ${BLOCK_BYTES}) for _ in range(2))
