@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { startCluster } from '@cephwire/testing/ceph'
 import { fixture } from '@cephwire/testing/fixture'
+import { pythonPrelude } from '../../support/python.ts'
 import type { Cluster, Release } from '@cephwire/testing/ceph'
 
 export const programs = ['ceph-mon', 'ceph-osd', 'python3-rbd'] as const
@@ -23,17 +24,15 @@ export const sharedCluster = fixture(async (release: Release, defer) => {
 
 /** A Python program that evaluates each line of stdin with librbd. */
 const librbd = `
-import json, rados, rbd, sys
-cluster = rados.Rados(conffile=sys.argv[1], name='client.admin')
-cluster.connect()
-io = cluster.open_ioctx('rbd')
+${pythonPrelude()}
+import json
 images = {}
 def image(name):
     if name not in images: images[name] = rbd.Image(io, name)
     return images[name]
 namespaces = {}
 def namespace(name):
-    namespaces[name] = namespaces.get(name) or cluster.open_ioctx('rbd')
+    namespaces[name] = namespaces.get(name) or open_pool('rbd')
     namespaces[name].set_namespace(name)
     return namespaces[name]
 for line in sys.stdin:
